@@ -1,13 +1,24 @@
 # One recipe for each thing a developer does; CI runs the same ones and nothing else.
 #
-# Everything is built into one directory that all clones of a user share. The demo and the tests use the profile `dev`, packages and
-# benchmarks `production` (docs/adr/0006-build-profiles.md).
+# Plain cargo builds the same files in the same directory. The demo and the tests use the profile `dev`, packages and benchmarks
+# `production` (docs/adr/0006-build-profiles.md).
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 
-export CARGO_TARGET_DIR ?= $(HOME)/.cache/rakit/target
+export CARGO_TARGET_DIR ?= $(CURDIR)/target
+ifneq ($(words $(CARGO_TARGET_DIR)),1)
+$(error jemalloc cannot be built in a path with spaces: set CARGO_TARGET_DIR to a folder without them)
+endif
+# Its `c++` compiles RocksDB in a fraction of the time.
+export PATH := $(CURDIR)/.ci/bin:$(PATH)
+# Any RUSTFLAGS replaces the flags of .cargo/config.toml, which the simulations and the package need. The user's flags win.
+ifneq ($(origin RUSTFLAGS),undefined)
+own_flags := --cfg tokio_unstable $(if $(filter x86_64,$(shell uname -m)),-Ctarget-cpu=x86-64-v2 -Ctarget-feature=+pclmulqdq)
+override RUSTFLAGS := $(if $(findstring $(own_flags),$(RUSTFLAGS)),,$(own_flags) )$(RUSTFLAGS)
+export RUSTFLAGS
+endif
 
 bin := $(CARGO_TARGET_DIR)/debug
 production := $(CARGO_TARGET_DIR)/production
@@ -15,12 +26,13 @@ production := $(CARGO_TARGET_DIR)/production
 huge_pages := MALLOC_CONF=thp:always GLIBC_TUNABLES=glibc.malloc.hugetlb=1
 cargo := $(huge_pages) cargo
 cargo_flags := --workspace --locked
-# What `cargo clippy -- -D warnings` sets. With it, `cargo doc` reuses the crates that clippy has checked.
-as_clippy = RUSTC_WORKSPACE_WRAPPER=$$(rustc --print sysroot)/bin/clippy-driver CLIPPY_ARGS=-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__
 nextest := cargo nextest run $(cargo_flags) --tests
-# Which released versions run beside the current code: `newest` or `all`.
+# Which released versions run beside the current code: version numbers, `newest` or `all`.
 RELEASES ?= newest
-export RAKIT_RELEASES := $(RELEASES)
+export RAKIT_RELEASES = $(RELEASES)
+# `no` builds the package's program without the optimiser's counts.
+PGO ?= yes
+build_releases = $(huge_pages) .ci/releases $(CARGO_TARGET_DIR) $(RELEASES)
 # The newest release: nodes of it run beside those of what is here, and are upgraded from and to it.
 other = $(CARGO_TARGET_DIR)/releases/$(shell awk -F '"' '/^version *=/ { version = $$2 } END { print version }' tests/releases.toml)/rakit
 other_level = $(shell awk '/^level *=/ { level = $$3 } END { print level }' tests/releases.toml)
@@ -30,17 +42,18 @@ skipped = { grep -ohs 'SKIPPED[^<]*' $(report) || true; } | sed "s/&quot;/\"/g; 
 # A small machine gets two slots for each core, because most tests often wait. Busy tests take two (.config/nextest.toml).
 # Larger ones keep nextest's default, which respects a container's quota.
 slots = NEXTEST_TEST_THREADS=$${NEXTEST_TEST_THREADS:-$$(cores=$$(nproc); ((cores <= 4)) && echo $$((2 * cores)) || echo num-cpus)}
-run_tests = @rm -f $(report); code=0; $(slots) $(nextest) --profile ci $(1) || code=$$?; $(skipped); exit $$code
+run_tests = @rm -f $(report); code=0; $(slots) $(nextest) --profile ci --run-ignored all $(1) || code=$$?; $(skipped); exit $$code
 # An injected bug must be detected: any other end is a failure.
 noticed = if $(1); then exit 1; else [ $$? = 1 ]; fi
 
-.PHONY: help setup compilers runner servers command production optimised build build-tests demo pictures unit test acceptance check fmt clippy tidy deny doc bench pgo simulate shake chaos soak doctor fuzz contract release releases
+.PHONY: help setup compilers runner servers command package-program optimised build build-tests demo install pictures unit test \
+	acceptance long check fmt clippy tidy deny doc bench pgo simulate shake chaos soak doctor fuzz contract release releases
 
 help: ## what there is
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 setup: ## install everything that tests and benchmarks need (Debian packages, cargo tools)
-	.ci/setup test check acceptance measure
+	.ci/setup quick test check acceptance long measure
 
 compilers:
 	@.ci/setup compile
@@ -54,11 +67,12 @@ servers:
 command: compilers
 	$(cargo) build --locked --package rakit
 
-production: compilers
-	$(cargo) build --profile production --locked --package rakit
+package-program: compilers
+	$(huge_pages) .ci/pgo build $(CARGO_TARGET_DIR) $(PGO)
 
-optimised: compilers ## compile every program with the profile `production`, for measuring
-	$(cargo) build --profile production $(cargo_flags) --bins
+# The node is the package's program. The others measure or disturb it.
+optimised: package-program ## compile every program with the profile `production`, for measuring
+	$(cargo) build --profile production $(cargo_flags) --bin rakit-bench --bin rakit-chaos
 
 build: compilers ## compile every program
 	$(cargo) build $(cargo_flags) --bins
@@ -70,6 +84,9 @@ build-tests: compilers
 demo: command ## three nodes on this machine and the count of 2024 arriving; ARGS="--nodes 5 --speed 10"
 	exec $(bin)/rakit demo $(ARGS)
 
+install: compilers ## build the optimised program and install it in cargo's bin folder; ARGS="--root DIR"
+	$(cargo) install --locked --path node $(ARGS)
+
 pictures: build servers ## renew the manual's pictures from a demo
 	node tests/browser/pictures.mjs $(bin)/rakit docs/pictures
 
@@ -80,8 +97,15 @@ unit: runner ## unit tests; CRATE=api runs those of one crate
 test: runner build-tests ## the store: unit tests, simulation, old data and real clusters; needs no root, server or browser
 	$(call run_tests,$(ARGS))
 
-acceptance: build-tests releases servers ## all other tests: browsers, proxies, scanner, systemd, the package, SMS, the last release
-	$(call run_tests,--ignore-default-filter -E 'not default() - test(/^tidy::/)' $(ARGS))
+acceptance: build-tests releases servers ## tests with browsers, proxies, scanner, object store, systemd, SMS and the last release
+	$(call run_tests,--ignore-default-filter -E 'binary_id(tests::it) - default() - group(long) - test(/^tidy::/)' $(ARGS))
+
+# The tests of releases run here again, with one that lacks the newest feature levels.
+long: RELEASES = 0.3.0 newest
+long: build-tests servers ## the longest tests, which `.ci/run` leaves out; ARGS="--partition count:1/2"
+	@.ci/setup long
+	$(build_releases)
+	$(call run_tests,--ignore-default-filter -E 'group(long) | binary_id(tests::it) & test(/^(photos::)?releases::/)' $(ARGS))
 
 check: fmt clippy tidy deny doc ## everything about the code that is not a test of what it does
 
@@ -100,16 +124,16 @@ deny:
 	cargo deny --log-level warn check licenses bans sources
 
 doc: compilers
-	$(as_clippy) RUSTDOCFLAGS="-D warnings" $(cargo) doc $(cargo_flags) --no-deps --quiet
+	RUSTDOCFLAGS="-D warnings" $(cargo) doc $(cargo_flags) --no-deps --quiet
 	cargo test $(cargo_flags) --doc --quiet
 
 # The load generator is optimised too, or it would measure itself.
-bench: ## writes beside etcd and PostgreSQL, public pages beside nginx, the disk; ARGS="--rounds 3"
+bench: package-program ## writes beside etcd and PostgreSQL, public pages beside nginx, the disk; ARGS="--rounds 3"
 	@.ci/setup acceptance measure
-	$(cargo) build --profile production $(cargo_flags) --bin rakit --bin rakit-bench
+	$(cargo) build --profile production $(cargo_flags) --bin rakit-bench
 	$(production)/rakit-bench $(ARGS)
 
-pgo: build ## renew the counts that guide the optimiser of `production`; twenty minutes
+pgo: build ## renew the counts that guide the optimiser of `make release`
 	@.ci/setup acceptance measure pgo
 	.ci/pgo train $(CARGO_TARGET_DIR)
 
@@ -129,7 +153,7 @@ chaos soak: bin := $(production)
 
 chaos: optimised releases ## every fault on real processes and 200 simulated runs, two hours; ARGS="--seed 2 --dir DIR"
 	@.ci/setup measure
-	$(MAKE) acceptance RELEASES=all ARGS=releases::
+	$(MAKE) long RELEASES=all ARGS=releases::
 	$(bin)/rakit-chaos crash --rounds 200 $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 5 --fault hang-leader $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 3 --fault pause-leader $(ARGS)
@@ -173,12 +197,12 @@ contract: build ## asks a running API all that its description allows, and more;
 	@.ci/setup contract
 	.ci/contract $(or $(SECONDS),100)
 
-release: production ## a versioned, stripped binary, an archive, a Debian package and checksums, in the target directory's dist
+release: package-program ## binary, archive, Debian package and checksums in target/dist; PGO=no builds without the optimiser's counts
 	@.ci/setup release
 	.ci/release $(production) $(CARGO_TARGET_DIR)/dist
 
 releases: compilers ## build the newest released version from its commit; RELEASES=all builds every one
-	$(huge_pages) .ci/releases $(CARGO_TARGET_DIR) $(RELEASES)
+	$(build_releases)
 
 doctor: build servers ## what fault injection this machine allows
 	$(bin)/rakit-chaos doctor $(ARGS)

@@ -96,6 +96,7 @@ async fn read(
 }
 
 #[tokio::test]
+#[ignore = "needs curl"]
 async fn documented_api_examples_match_real_responses() {
     let cluster = Cluster::empty().await;
     let root = releases::folder().join("..");

@@ -88,6 +88,7 @@ async fn node_picks_the_certificate_by_server_name() {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn printed_sheet_leads_an_officer_to_a_verifiable_receipt() {
     let (folder, scanner, port) =
         (tempfile::tempdir().unwrap(), Clamd::start().await.unwrap(), kit::ports::free(1).unwrap());

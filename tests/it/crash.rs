@@ -19,6 +19,7 @@ fn skipped(ended: &CommandOutput) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine, and root for disk faults"]
 async fn acknowledged_writes_survive_kills_and_power_losses() {
     let ended = chaos(&["crash", "--rounds", "4", "--seed", "7"]).await;
     if !skipped(&ended) {
@@ -28,12 +29,14 @@ async fn acknowledged_writes_survive_kills_and_power_losses() {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine"]
 async fn leader_with_a_hung_disk_loses_leadership() {
     let ended = chaos(&["crash", "--rounds", "1", "--fault", "hang-leader"]).await.expect_code(0);
     assert!(ended.stdout.contains("another node led after"), "{ended:?}");
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine, and root for disk faults"]
 async fn acknowledged_data_survives_a_failed_flush() {
     // The test runs two rounds: one with the Raft log in RocksDB, and one with the log in segment files.
     let ended = chaos(&["crash", "--rounds", "2", "--fault", "fail-flush"]).await;
@@ -44,6 +47,7 @@ async fn acknowledged_data_survives_a_failed_flush() {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine, and root for disk faults"]
 async fn checker_catches_nodes_that_skip_flushes() {
     let ended = chaos(&["crash", "--rounds", "3", "--fault", "cut-all", "--plant", "no-flush"]).await;
     if !skipped(&ended) {

@@ -1,7 +1,6 @@
 //! Tests the files in `docs/deploy` that run nodes, and the commands in the operators' runbooks.
 //!
-//! Invariant: files and commands are used as shipped. If the machine lacks a tool, the test skips that part and prints
-//! a notice.
+//! Invariant: files and commands are used as shipped.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -17,70 +16,66 @@ use tokio::process::Command;
 /// nextest kills the test after ten.
 const PAGES_PATIENCE: Duration = Duration::from_secs(570);
 
-/// Finds a program. Searches the folder that `.ci/setup deploying` installs into first, then `PATH`.
-#[expect(clippy::print_stderr, reason = "a skip must be seen")]
-fn program(name: &str, how: &str) -> Option<PathBuf> {
+/// Finds a program. Searches the folder that `.ci/setup long` installs into first, then `PATH`.
+fn program(name: &str) -> PathBuf {
     let home = std::env::var_os("HOME").map(|home| PathBuf::from(home).join(".cache/rakit/deploying/bin"));
     let everywhere = std::env::var_os("PATH").unwrap_or_default();
-    let found = home.into_iter().chain(std::env::split_paths(&everywhere)).map(|folder| folder.join(name));
-    let found = found.into_iter().find(|program| program.exists());
-    if found.is_none() {
-        eprintln!("SKIPPED: {name} is missing: run `{how}`");
-    }
-    found
+    let mut found =
+        home.into_iter().chain(std::env::split_paths(&everywhere)).map(|folder| folder.join(name));
+    found.find(|program| program.exists()).unwrap_or_else(|| panic!("{name} is missing: run `make setup`"))
 }
 
 #[tokio::test]
+#[ignore = "needs systemd"]
 async fn systemd_units_are_valid_and_confine_the_node() {
     run(&mut Command::new(project("docs/deploy/systemd/check"))).await.expect_well();
 }
 
 #[tokio::test]
+#[ignore = "needs linters"]
 async fn scripts_pass_their_linters() {
-    let Some(shellcheck) = program("shellcheck", "make setup") else { return };
     let scripts = [
         "docs/deploy/systemd/check",
         "docs/deploy/container/probe",
-        ".ci/cxx",
+        ".ci/bin/c++",
         ".ci/run",
-        ".ci/rustc",
+        ".ci/pgo",
         ".ci/setup",
         ".ci/release",
         ".ci/releases",
         ".ci/debian/rakit.postinst",
         ".ci/debian/rakit.prerm",
         ".ci/package",
+        "tests/fixtures/make",
         "tests/newcomer/demo",
         "tests/newcomer/run",
         "tests/newcomer/host",
         "tests/newcomer/release",
         "tests/newcomer/package",
     ];
-    run(Command::new(shellcheck).args(scripts.map(project))).await.expect_code(0);
-    let Some(pyflakes) = program("pyflakes3", "make setup") else { return };
+    run(Command::new(program("shellcheck")).args(scripts.map(project))).await.expect_code(0);
     let scripts = [
         "node/assets/make.py",
         "tests/contract/hooks.py",
         "tests/it/elections/recount.py",
         "tests/newcomer/answers",
     ];
-    run(Command::new(pyflakes).args(scripts.map(project))).await.expect_code(0);
+    run(Command::new(program("pyflakes3")).args(scripts.map(project))).await.expect_code(0);
 }
 
 #[tokio::test]
+#[ignore = "needs root and nftables"]
 async fn nftables_connection_limit_rules_are_valid() {
-    if program("nft", "make setup").is_none() {
-        return;
-    }
     let mut check = Command::new("unshare");
     check.args(["--net", "nft", "--check", "--file"]).arg(project("docs/deploy/lines.nft"));
     run(&mut check).await.expect_code(0);
 }
 
 #[tokio::test]
+#[ignore = "needs linters"]
 async fn deployment_files_pass_linters() {
-    const HOW: &str = ".ci/setup deploying";
-    let checks: [(&str, &[&str], &[&str]); 4] = [
+    let checks: [(&str, &[&str], &[&str]); 5] = [
+        ("actionlint", &[], &[".github/workflows/ci.yml"]),
         ("hadolint", &[], &["docs/deploy/container/Dockerfile"]),
         (
             "check-jsonschema",
@@ -99,8 +94,7 @@ async fn deployment_files_pass_linters() {
         ),
     ];
     for (name, words, files) in checks {
-        let Some(program) = program(name, HOW) else { continue };
-        let mut command = Command::new(program);
+        let mut command = Command::new(program(name));
         command.args(words).args(files.iter().map(|file| project(file)));
         if name == "ansible-playbook" {
             command.arg("--inventory").arg(project("docs/deploy/ansible/inventory.example.yml"));
@@ -112,8 +106,10 @@ async fn deployment_files_pass_linters() {
 
 /// Builds the image from the existing binary. A full container build would compile RocksDB again.
 #[tokio::test]
+#[ignore = "needs Docker"]
 async fn container_image_builds_and_runs() {
     if run(Command::new("sh").args(["-c", "docker info"])).await.code != 0 {
+        assert!(!kit::servers_are_required(), "Docker is missing, or its engine does not run");
         eprintln!("SKIPPED: no container engine runs here: the image of docs/deploy/container is not built");
         return;
     }
@@ -189,21 +185,25 @@ async fn typed(pages: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs root and systemd"]
 async fn runbooks_work_for_first_cluster_and_election_day() {
     typed("first-cluster,forms,units,certificates,election-day,power-cut").await;
 }
 
 #[tokio::test]
+#[ignore = "needs root and systemd"]
 async fn runbooks_work_for_cluster_maintenance() {
     typed("first-cluster,forms,lost-node,edges,backup,upgrade,restore").await;
 }
 
 #[tokio::test]
+#[ignore = "needs root and systemd"]
 async fn runbooks_work_without_the_package() {
     typed("first-cluster,forms,unpackaged,archive").await;
 }
 
 #[tokio::test]
+#[ignore = "needs root and systemd"]
 async fn package_installs_and_uninstalls_without_losing_data() {
     let mut package = Command::new(project("tests/newcomer/package"));
     package.arg("--rakit").arg(path_of("rakit"));
@@ -211,6 +211,7 @@ async fn package_installs_and_uninstalls_without_losing_data() {
 }
 
 #[tokio::test]
+#[ignore = "needs root and systemd"]
 async fn runbooks_work_for_a_lost_majority() {
     typed("first-cluster,forms,lost-majority").await;
 }

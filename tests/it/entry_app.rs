@@ -94,21 +94,25 @@ async fn play_on(cluster: Cluster, file: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn officer_enters_confirms_and_corrects_forms() {
     play("forms").await;
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn form_is_stored_exactly_once_despite_phone_outages() {
     play("faults").await;
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn phone_marks_rehearsal_forms_and_deletes_them_afterwards() {
     play("rehearsal").await;
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn receipts_and_pages_are_verified_in_the_browser() {
     let scanner = Clamd::start().await.unwrap();
     let cluster = cluster(vec![scanner.setting()]).await;
@@ -123,22 +127,26 @@ async fn receipts_and_pages_are_verified_in_the_browser() {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn every_app_screen_is_accessible() {
     play("looks").await;
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn app_handles_misconfigured_phones() {
     play("odd-phones").await;
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn photos_are_scaled_and_kept_on_the_phone() {
     // Feature level 2 is the last that limits a form to 16 photos.
     play_on(cluster_at(Vec::new(), Some(2)).await, "photos").await;
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn photos_are_uploaded_before_the_form_at_feature_level_4() {
     // Use feature level 4, because later levels upload the photos after their form.
     let scanner = Clamd::start().await.unwrap();
@@ -146,11 +154,13 @@ async fn photos_are_uploaded_before_the_form_at_feature_level_4() {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn form_is_sent_first_and_its_photos_follow() {
     play_with_outage("numbers-first", VILLAGE.1).await;
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn photos_go_to_the_upload_node_unless_it_fails() {
     // The script opens a load balancer on this port. Until then, the listener keeps the nodes from choosing it.
     let port = kit::ports::free(1).unwrap();
@@ -167,7 +177,7 @@ async fn photos_go_to_the_upload_node_unless_it_fails() {
 }
 
 #[tokio::test]
-#[ignore = "takes a quarter of an hour"]
+#[ignore = "needs a browser and clamd, and a quarter of an hour"]
 async fn fifty_phones_survive_a_ten_minute_virus_scanner_outage() {
     play_with_outage("outage", 50).await;
 }
@@ -189,16 +199,19 @@ async fn play_with_outage(file: &str, stations: u32) {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn back_office_works_for_every_role() {
     play_with_scanner("desk").await;
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn blind_review_is_compared_with_the_reported_form() {
     play("second-reading").await;
 }
 
 #[tokio::test]
+#[ignore = "needs Node.js"]
 async fn javascript_unit_tests_pass() {
     let tests = browser::scripts().join("unit");
     let mut names: Vec<PathBuf> =

@@ -70,6 +70,7 @@ async fn write_share(officers: &[Officer], writer: usize, acknowledged: &AtomicU
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine"]
 async fn killed_leader_loses_no_acknowledged_write() {
     let mut cluster = Cluster::with_register().await;
     let admin = cluster.admin(0).await;

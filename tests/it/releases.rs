@@ -16,6 +16,7 @@ use tokio::process::Command;
 const PRECONDITION: i32 = 5;
 
 #[tokio::test]
+#[ignore = "needs an earlier release"]
 async fn rollout_to_another_release_and_back_fails_no_request() {
     let said = rakit(["--version"]).await.expect_code(0).stdout;
     let here = said.split_whitespace().last().unwrap();
@@ -45,6 +46,7 @@ async fn held(data: &Path) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs an earlier release"]
 async fn older_release_refuses_to_open_data_of_a_higher_feature_level() {
     let mut cluster = Cluster::with_register_at(1).await;
     let before = cluster.rakit_json(&["level"]).await.expect_code(0).json();
@@ -71,11 +73,7 @@ async fn older_release_refuses_to_open_data_of_a_higher_feature_level() {
     let settings = node.settings().display().to_string();
     let mut older = releases::with_programs();
     older.retain(|release| u64::from(release.level) < raised);
-    if older.is_empty() {
-        eprintln!(
-            "SKIPPED: no built release is below level {raised}; `make chaos` checks that those are refused"
-        );
-    }
+    assert!(!older.is_empty(), "no selected release is below level {raised}: `make long` selects one");
     for release in older {
         let before = held(&node.dir.join("data")).await;
         let mut old = Command::new(release.program());
@@ -93,6 +91,7 @@ async fn older_release_refuses_to_open_data_of_a_higher_feature_level() {
 /// Releases use different RocksDB compaction styles. Each release must still be able to open the SST files that the
 /// other one wrote.
 #[tokio::test]
+#[ignore = "needs an earlier release"]
 async fn each_release_opens_data_compacted_by_the_other() {
     /// This number of flushes creates enough SST files to trigger a compaction in both releases.
     const FLUSHES: usize = 14;

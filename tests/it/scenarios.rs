@@ -4,12 +4,14 @@ use tests::program::chaos;
 use tests::releases;
 
 #[tokio::test]
+#[ignore = "needs the whole machine"]
 async fn members_change_under_load_and_invalid_changes_are_refused() {
     let ended = chaos(&["members", "--short", "--interruptions", "1"]).await.expect_code(0);
     assert!(ended.stdout.contains("2 changes interrupted"), "{ended:?}");
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine"]
 async fn interrupted_snapshot_transfer_resumes() {
     // `--no-latency-limits` skips the latency checks, which are meaningful only on an idle machine.
     let ended =
@@ -18,24 +20,28 @@ async fn interrupted_snapshot_transfer_resumes() {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine"]
 async fn backup_and_recovery_lose_no_write_silently() {
     let ended = chaos(&["backup", "--writes", "300"]).await.expect_code(0);
     assert!(ended.stdout.contains("all of them announced"), "{ended:?}");
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine and clamd"]
 async fn user_credentials_stay_valid_after_each_runbook() {
     let ended = chaos(&["drill", "--writes", "20"]).await.expect_code(0);
     assert!(ended.stderr.contains("restore: 3 voters"), "{ended:?}");
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine, clamd and SeaweedFS"]
 async fn photos_in_a_bucket_survive_each_runbook() {
     let ended = chaos(&["drill", "--bucket", "--writes", "20"]).await.expect_code(0);
     assert!(ended.stderr.contains("restore: 3 voters"), "{ended:?}");
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine, clamd and SeaweedFS"]
 async fn photos_survive_wrong_bytes_from_the_store_and_kills_during_a_move() {
     // The other faults take a minute together. `photos::bucket_faults` has them without load.
     let faults = ["--fault", "wrong bytes from the store", "--fault", "kill of one during a move"];
@@ -45,6 +51,7 @@ async fn photos_survive_wrong_bytes_from_the_store_and_kills_during_a_move() {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine"]
 async fn checkers_catch_bugs_injected_into_the_transparency_log() {
     let ended = chaos(&["log", "--hours-offline", "1"]).await.expect_code(0);
     for verdict in [
@@ -68,6 +75,7 @@ async fn checkers_catch_bugs_injected_into_the_transparency_log() {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine and clamd"]
 async fn invariants_hold_under_mixed_faults() {
     let place = tempfile::tempdir().unwrap();
     let report = place.path().join("report");
@@ -96,6 +104,7 @@ async fn invariants_hold_under_mixed_faults() {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine and clamd"]
 async fn checkers_catch_bugs_injected_into_photos() {
     for bug in ["blind-scanner", "lost-photo"] {
         let arguments = ["live", "hand-overs", "--seconds", "8", "--no-latency-limits", "--inject", bug];
@@ -126,6 +135,7 @@ async fn notices_with(scenario: &[&str], bugs: &[InjectedBug]) {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine and clamd"]
 async fn checkers_catch_injected_access_control_and_audit_bugs() {
     const CODES: &str = "a code opens sessions for one attempt alone";
     const TOKENS: &str = "a token serves everywhere until it is revoked";
@@ -147,6 +157,7 @@ async fn checkers_catch_injected_access_control_and_audit_bugs() {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine and clamd"]
 async fn checkers_catch_bugs_injected_into_public_responses() {
     const EVENTS: &str = "events never go back, and have their numbers";
     const FILES: &str = "a file is whole and of one index";
@@ -167,14 +178,16 @@ async fn checkers_catch_bugs_injected_into_public_responses() {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine"]
 async fn rollout_fails_no_request_while_listening_sockets_stay_open() {
-    // If no virus scanner is installed, the run skips photos and notes this in its report.
+    // If no virus scanner is installed, the run skips photos and says so. In CI it fails.
     let ended = chaos(&["live", "upgrades", "--seconds", "6", "--no-latency-limits"]).await.expect_well();
     assert!(ended.stdout.contains("kept   maintenance is invisible"), "{ended:?}");
     notices("upgrades", &[("closed-ports", "maintenance is invisible (P9)", "Refused")]).await;
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine, clamd and an earlier release"]
 async fn interrupted_rollout_resumes_or_rolls_back() {
     const ROUNDS: &str = "a roll-out goes on where it was, or leads back";
     let other = releases::newest().program();
@@ -188,6 +201,7 @@ async fn interrupted_rollout_resumes_or_rolls_back() {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine, clamd and an earlier release"]
 async fn nodes_of_different_releases_reach_the_same_state() {
     const STATE: &str = "one index, one state (P6)";
     let other = releases::newest().program();

@@ -13,6 +13,7 @@ async fn sim(arguments: &[&str]) -> CommandOutput {
 }
 
 #[tokio::test]
+#[cfg_attr(not(tokio_unstable), ignore = "needs `--cfg tokio_unstable` in RUSTFLAGS")]
 async fn same_seed_gives_the_same_run() {
     let arguments = ["--seed", "7", "--seconds", "20", "--json"];
     let first = sim(&arguments).await.expect_code(0);

@@ -33,14 +33,23 @@ pub fn all() -> Vec<Release> {
     releases.release
 }
 
-/// The releases that tests may run, oldest first. The default is the newest release only, because each takes minutes to
-/// build. `RAKIT_RELEASES=all` selects all releases. `make chaos` sets that variable.
+/// The releases that tests may run, oldest first. `RAKIT_RELEASES` selects them with version numbers, `newest` or `all`.
+/// The default is the newest only, because each takes minutes to build.
 pub fn with_programs() -> Vec<Release> {
-    if std::env::var_os("RAKIT_RELEASES").is_some_and(|which| which == "all") {
-        all()
-    } else {
-        vec![newest()]
-    }
+    let selection = std::env::var("RAKIT_RELEASES").unwrap_or_else(|_| "newest".to_owned());
+    let selection = selection.replace("newest", &newest().version);
+    let mut releases = all();
+    releases
+        .retain(|release| selection.split_whitespace().any(|word| word == "all" || word == release.version));
+    releases
+}
+
+/// The newest release that does not know this feature level.
+///
+/// # Panics
+/// When every release knows it.
+pub fn newest_below(level: u32) -> Release {
+    all().into_iter().rfind(|release| release.level < level).expect("a release below that level")
 }
 
 /// The newest release.

@@ -53,7 +53,6 @@ pub(super) async fn inject_all(world: Arc<World>, plan: Plan) -> FaultCounts {
     fault_counts
 }
 
-#[expect(clippy::cognitive_complexity, reason = "one arm for each fault")]
 async fn inject(world: &Arc<World>, fault: Fault, rng: Rng, operator: &tokio::sync::Mutex<()>) {
     match fault {
         Fault::Kill(who, down_ms) => down(world, who, down_ms, false).await,

@@ -25,8 +25,9 @@ async fn verify(cluster: &Cluster, site: &str) -> kit::command::CommandOutput {
 }
 
 #[tokio::test]
+#[ignore = "needs an earlier release"]
 async fn seat_estimate_changes_after_a_revote_and_a_disqualification() {
-    let release = releases::newest();
+    let release = releases::newest_below(9);
     let mut cluster = Cluster::empty_at(8).await;
     cluster.terminate(2).await;
     cluster.start_as(2, &release.program());

@@ -61,6 +61,7 @@ pub(crate) async fn counted_on(cluster: Cluster) -> Cluster {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn five_ballots_can_be_entered_and_read_in_a_browser() {
     let scanner = Clamd::start().await.unwrap();
     let environment = vec![scanner.setting()];

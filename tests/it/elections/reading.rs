@@ -9,6 +9,7 @@ use tokio::process::Command;
 use super::{counted, counted_on, example, report};
 
 #[tokio::test]
+#[ignore = "needs Python"]
 async fn party_totals_are_the_same_in_every_format() {
     let mut cluster = counted().await;
     let totals = r#"{"1":230,"2":155,"3":15}"#;

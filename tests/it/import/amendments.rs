@@ -102,6 +102,7 @@ async fn rehearse(cluster: &Cluster) {
 }
 
 #[tokio::test]
+#[ignore = "needs an earlier release"]
 async fn master_data_can_be_amended_after_forms_are_counted() {
     let cluster = upgraded_cluster().await;
     rehearse(&cluster).await;

@@ -11,11 +11,9 @@ use kit::form;
 use tests::client::Officer;
 use tests::cluster::Cluster;
 use tests::files::write_bytes;
-use tests::program::{run, write_file};
+use tests::program::{require, run, write_file};
 use tests::{releases, wait};
 use tokio::process::Command;
-
-use crate::proxies::installed;
 
 const GO: &str = "/usr/bin/go";
 const PACKAGES: &str = "/usr/share/gocode/src/golang.org/x/mod/sumdb/tlog";
@@ -23,17 +21,17 @@ const PACKAGES: &str = "/usr/share/gocode/src/golang.org/x/mod/sumdb/tlog";
 pub(super) struct GoClient(PathBuf);
 
 impl GoClient {
-    /// Compiles the client into `folder`. If Go is not installed, prints a notice and returns `None`.
-    pub(super) async fn build(folder: &Path) -> Option<Self> {
-        installed(&[GO, PACKAGES]).then_some(())?;
+    /// Compiles the client into `folder`.
+    pub(super) async fn build(folder: &Path) -> Self {
+        require(&[GO, PACKAGES]);
         let program = folder.join("go-client");
         let mut go = Command::new(GO);
-        // Clear the environment: with the `CC` variable that cargo sets, Go would compile its standard library again.
+        // Clear the environment: with a `CC` variable, Go would compile its standard library again.
         go.env_clear().env("PATH", "/usr/bin:/bin");
         go.env("GO111MODULE", "off").env("GOPATH", "/usr/share/gocode").env("GOCACHE", folder.join("go"));
         go.args(["build", "-o"]).arg(&program).arg(releases::folder().join("it/log/go/main.go"));
         run(&mut go).await.expect_code(0);
-        Some(Self(program))
+        Self(program)
     }
 
     pub(super) async fn run(&self, arguments: &[&dyn AsRef<OsStr>]) -> CommandOutput {
@@ -60,9 +58,10 @@ pub(super) async fn write(officer: &Officer, stations: &[String], revision: u32)
 }
 
 #[tokio::test]
+#[ignore = "needs Go"]
 async fn go_client_verifies_proofs_and_rejects_changed_files() {
     let cluster = Cluster::with_register().await;
-    let Some(go) = GoClient::build(cluster.folder()).await else { return };
+    let go = GoClient::build(cluster.folder()).await;
     let [earlier, first, last, copy] =
         ["earlier", "first", "last", "copy"].map(|name| cluster.folder().join(name));
     let keep_receipt = async |file: &Path, station: &str, revision: &str| {

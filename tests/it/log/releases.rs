@@ -24,9 +24,10 @@ fn entries(mut bundle: &[u8]) -> Vec<(String, u64, u64)> {
 }
 
 #[tokio::test]
+#[ignore = "needs an earlier release and Go"]
 async fn feature_level_raise_adds_existing_forms_to_the_log_in_order() {
     let release = releases::with_programs().into_iter().rfind(|release| release.level < LOG_LEVEL);
-    let release = release.unwrap_or_else(releases::newest);
+    let release = release.unwrap_or_else(|| releases::with_programs().remove(0));
     let mut cluster = Cluster::with_register_at(1).await;
     for node in [1, 2] {
         cluster.terminate(node).await;
@@ -72,8 +73,7 @@ async fn feature_level_raise_adds_existing_forms_to_the_log_in_order() {
     })
     .await;
     rakit(["verify", "results", &cluster.nodes()[1].public]).await.expect_code(0);
-    if let Some(go) = GoClient::build(cluster.folder()).await {
-        go.run(&[&cluster.nodes()[2].public]).await.expect_code(0);
-    }
+    let go = GoClient::build(cluster.folder()).await;
+    go.run(&[&cluster.nodes()[2].public]).await.expect_code(0);
     cluster.equal_state().await;
 }

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use tests::files::project;
+use tests::program::require;
 
-use super::{PROMTOOL, installed, promtool, text};
+use super::{PROMTOOL, promtool, text};
 
 const RULES: &str = "docs/operating/prometheus/rules.yml";
 const RULES_TEST: &str = "docs/operating/prometheus/rules-test.yml";
@@ -21,10 +22,9 @@ fn alerts() -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "needs Prometheus"]
 async fn alert_rules_pass_promtool_tests() {
-    if !installed(&[PROMTOOL]) {
-        return;
-    }
+    require(&[PROMTOOL]);
     let at = project("docs/operating/prometheus");
     for words in [
         &["check", "rules", "rules.yml"][..],

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{PROMTOOL, families, figure, installed, named, scrape, text};
+use super::{PROMTOOL, families, figure, named, scrape, text};
 use kit::country::stations;
 use tests::cluster::Cluster;
-use tests::program::write_file;
+use tests::program::{require, write_file};
 use tests::wait;
 
 const REFERENCE: &str = "docs/reference/metrics.md";
@@ -47,6 +47,7 @@ async fn scraped_cluster() -> (Cluster, usize, Vec<String>) {
 }
 
 #[tokio::test]
+#[ignore = "needs Prometheus"]
 async fn metrics_match_the_reference_and_pass_promtool() {
     let (cluster, leader, metrics) = scraped_cluster().await;
     let all: BTreeMap<String, String> = metrics.iter().flat_map(|metrics| families(metrics)).collect();
@@ -61,19 +62,18 @@ async fn metrics_match_the_reference_and_pass_promtool() {
         let unknown: Vec<String> = named(&used).into_iter().filter(|name| !all.contains_key(name)).collect();
         assert!(unknown.is_empty(), "{place}: no node exports {unknown:?}");
     }
-    if installed(&[PROMTOOL]) {
-        for (node, metrics) in metrics.iter().enumerate() {
-            let file = format!("metrics-{node}.txt");
-            write_file(&cluster.folder().join(&file), metrics);
-            let checked = tests::program::run(
-                tokio::process::Command::new("sh")
-                    .args(["-c", &format!("{PROMTOOL} check metrics < {file}")])
-                    .current_dir(cluster.folder()),
-            )
-            .await
-            .expect_code(0);
-            assert_eq!((checked.stdout.as_str(), checked.stderr.as_str()), ("", ""));
-        }
+    require(&[PROMTOOL]);
+    for (node, metrics) in metrics.iter().enumerate() {
+        let file = format!("metrics-{node}.txt");
+        write_file(&cluster.folder().join(&file), metrics);
+        let checked = tests::program::run(
+            tokio::process::Command::new("sh")
+                .args(["-c", &format!("{PROMTOOL} check metrics < {file}")])
+                .current_dir(cluster.folder()),
+        )
+        .await
+        .expect_code(0);
+        assert_eq!((checked.stdout.as_str(), checked.stderr.as_str()), ("", ""));
     }
     let id = cluster.nodes()[leader].id;
     let of_leader = &metrics[leader];

@@ -16,8 +16,6 @@ use tests::files::project;
 use tests::program::run;
 use tokio::process::Command;
 
-use crate::proxies::installed;
-
 /// Debian's `prometheus` package provides both `promtool` and `prometheus`.
 const PROMTOOL: &str = "/usr/bin/promtool";
 const PROMETHEUS: &str = "/usr/bin/prometheus";

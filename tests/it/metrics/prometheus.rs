@@ -6,11 +6,11 @@ use kit::country;
 use serde_json::Value;
 use tests::client::send;
 use tests::cluster::Cluster;
-use tests::program::{path_of, rakit, write_file};
+use tests::program::{path_of, rakit, require, write_file};
 use tests::wait;
 use tokio::process::{Child, Command};
 
-use super::{PROMETHEUS, PROMTOOL, installed, promtool, text};
+use super::{PROMETHEUS, PROMTOOL, promtool, text};
 
 /// A running Prometheus, ended with the test.
 struct Prometheus {
@@ -96,10 +96,9 @@ fn expressions(dashboard: &Value) -> Vec<(String, String)> {
 }
 
 #[tokio::test]
+#[ignore = "needs Prometheus"]
 async fn healthy_cluster_fills_every_panel_and_fires_no_alert() {
-    if !installed(&[PROMETHEUS, PROMTOOL]) {
-        return;
-    }
+    require(&[PROMETHEUS, PROMTOOL]);
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(cluster.leader().await).await;
     for station in country::stations().iter().take(3) {
@@ -142,10 +141,9 @@ async fn healthy_cluster_fills_every_panel_and_fires_no_alert() {
 }
 
 #[tokio::test]
+#[ignore = "needs Prometheus"]
 async fn prometheus_scrapes_remotely_with_the_configured_certificate() {
-    if !installed(&[PROMETHEUS, PROMTOOL]) {
-        return;
-    }
+    require(&[PROMETHEUS, PROMTOOL]);
     let cluster = Cluster::single().await;
     cluster.kill(0).await;
     // Bind the ops listener to all interfaces. It then requires client certificates, unlike on loopback.

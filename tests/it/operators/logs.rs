@@ -29,6 +29,7 @@ fn memory_folder() -> PathBuf {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine"]
 async fn peer_down_for_a_minute_logs_at_most_ten_lines() {
     // Keep the data in memory, so that the lost peer is the only fault. A shared disk could stall for 400 ms during
     // this one-minute test. The leader would then log warnings, refuse writes and transfer leadership.

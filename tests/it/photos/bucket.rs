@@ -12,6 +12,7 @@ use tests::wait;
 use super::{World, key, name, named_photo, object_store, report, upload_photo};
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn config_check_tests_bucket_access_without_printing_credentials() {
     let (mut store, cluster) = (object_store().await, Cluster::single().await);
     let (settings, file) = (store.settings(), cluster.folder().join("kunci"));
@@ -42,6 +43,7 @@ async fn config_check_tests_bucket_access_without_printing_credentials() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn move_to_a_bucket_needs_bucket_settings_and_level_9() {
     let store = object_store().await;
     for (settings, level, cause) in
@@ -56,6 +58,7 @@ async fn move_to_a_bucket_needs_bucket_settings_and_level_9() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn scrub_removes_only_unreferenced_uploads() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
@@ -86,6 +89,7 @@ async fn scrub_removes_only_unreferenced_uploads() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn new_leader_resumes_the_scrub() {
     const PHOTOS: u32 = 24;
     let store = object_store().await;
@@ -114,6 +118,7 @@ async fn new_leader_resumes_the_scrub() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn only_requests_for_an_image_are_redirected_to_the_cdn() {
     let store = object_store().await;
     let cdn = store.address_of("2029");
@@ -144,6 +149,7 @@ async fn only_requests_for_an_image_are_redirected_to_the_cdn() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn new_nodes_serve_photos_from_the_bucket_without_local_copies() {
     let store = object_store().await;
     let world = World::in_bucket(3, &store, &[]).await;
@@ -168,6 +174,7 @@ async fn new_nodes_serve_photos_from_the_bucket_without_local_copies() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;

@@ -65,6 +65,7 @@ async fn largest_object(world: &World, store: &Seaweed, backup: &Value) -> Strin
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn cluster_with_photos_is_restored_from_the_bucket_alone() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
@@ -76,6 +77,7 @@ async fn cluster_with_photos_is_restored_from_the_bucket_alone() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn incremental_bucket_backup_restores_photos_stored_on_nodes() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let officer = world.cluster.admin(0).await;
@@ -107,6 +109,7 @@ async fn incremental_bucket_backup_restores_photos_stored_on_nodes() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn next_backup_repairs_a_damaged_bucket_backup() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let officer = world.cluster.admin(0).await;
@@ -127,6 +130,7 @@ async fn next_backup_repairs_a_damaged_bucket_backup() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn prune_keeps_the_objects_of_a_backup_whose_manifest_arrives_damaged() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     back_up(&world, &store, BACKUPS).await.expect_code(0);
@@ -141,6 +145,7 @@ async fn prune_keeps_the_objects_of_a_backup_whose_manifest_arrives_damaged() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn failed_bucket_backup_leaves_the_earlier_backup_intact() {
     let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);
     assert!(verify(&store).await.expect_code(5).stderr.contains(BACKUPS));

@@ -35,6 +35,7 @@ async fn accepts_only_forms(world: &World, officer: &Officer, station: usize, ca
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn forms_are_accepted_during_an_object_store_outage() {
     let mut store = object_store().await;
     let world = World::in_bucket(3, &store, &[]).await;
@@ -79,6 +80,7 @@ async fn forms_are_accepted_during_an_object_store_outage() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn corrupt_or_missing_objects_are_reported_and_never_served() {
     let store = object_store().await;
     let world = World::in_bucket(3, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
@@ -109,6 +111,7 @@ async fn corrupt_or_missing_objects_are_reported_and_never_served() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn cluster_can_abandon_a_dead_bucket() {
     let mut store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;

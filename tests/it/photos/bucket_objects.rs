@@ -91,6 +91,7 @@ impl FaultyStore {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn listed_but_unreadable_objects_are_reported_as_lost() {
     let store = FaultyStore::start(&[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
     let (world, photos) = (&store.world, store.photos(3).await);
@@ -108,6 +109,7 @@ async fn listed_but_unreadable_objects_are_reported_as_lost() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn rescan_continues_past_an_unreadable_object_but_not_past_many() {
     let store = FaultyStore::start(&[]).await;
     let photos = store.photos(17).await;
@@ -132,6 +134,7 @@ async fn rescan_continues_past_an_unreadable_object_but_not_past_many() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn move_to_nodes_copies_the_other_photos_and_waits_for_an_unreadable_one() {
     let store = FaultyStore::start(&[]).await;
     let (world, photos) = (&store.world, store.photos(10).await);
@@ -153,6 +156,7 @@ async fn move_to_nodes_copies_the_other_photos_and_waits_for_an_unreadable_one()
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn move_to_nodes_blames_no_photo_for_one_timeout() {
     let store = FaultyStore::start(&[]).await;
     let world = &store.world;
@@ -173,6 +177,7 @@ async fn move_to_nodes_blames_no_photo_for_one_timeout() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn rescan_and_move_do_not_end_on_an_earlier_read_of_the_owner_note() {
     let store = FaultyStore::start(&[]).await;
     let world = &store.world;
@@ -188,6 +193,7 @@ async fn rescan_and_move_do_not_end_on_an_earlier_read_of_the_owner_note() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn move_to_bucket_keeps_a_file_while_the_owner_note_or_its_object_is_unreadable() {
     let store = FaultyStore::start(&[]).await;
     let (world, cluster) = (&store.world, &store.world.cluster);
@@ -213,6 +219,7 @@ async fn move_to_bucket_keeps_a_file_while_the_owner_note_or_its_object_is_unrea
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn photo_is_not_called_lost_by_a_store_without_the_owner_note() {
     let store = FaultyStore::start(&[]).await;
     let (photos, public) = (store.photos(1).await, &store.world.cluster.nodes()[0].public);

@@ -32,6 +32,7 @@ async fn assert_whole(world: &World, store: &Seaweed) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn publishing_to_a_bucket_is_incremental_and_keeps_unrelated_files() {
     const SITE: &str = "s3://foto/situs";
     let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);

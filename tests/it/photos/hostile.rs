@@ -56,6 +56,7 @@ fn cases() -> Vec<Case> {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd"]
 async fn hostile_uploads_are_refused_and_leave_no_file() {
     let mut world = World::new().await;
     let officer = world.cluster.admin(0).await;

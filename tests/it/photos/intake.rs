@@ -14,6 +14,7 @@ use tests::wait;
 use tokio::sync::watch;
 
 #[tokio::test]
+#[ignore = "needs clamd"]
 async fn uploads_fail_over_from_a_scanner_that_hangs_or_is_dead() {
     let (first, mut second) = (Clamd::start().await.unwrap(), Clamd::start().await.unwrap());
     let settings = vec![
@@ -39,6 +40,7 @@ async fn uploads_fail_over_from_a_scanner_that_hangs_or_is_dead() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd"]
 async fn hundreds_of_unfinished_uploads_block_no_other_upload() {
     const ACCOUNTS: usize = 13;
     const EACH: usize = 16;

@@ -6,11 +6,13 @@ use tests::pictures::pdf;
 use super::{World, object_store, report};
 
 #[tokio::test]
+#[ignore = "needs clamd"]
 async fn rescan_withdraws_an_infected_photo_and_keeps_its_form() {
     withdraws_infected_photos(&World::new().await, 3).await;
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn one_rescan_of_the_bucket_withdraws_a_photo_at_every_node() {
     let store = object_store().await;
     withdraws_infected_photos(&World::in_bucket(3, &store, &[]).await, 1).await;

@@ -34,6 +34,7 @@ async fn interrupt_move(world: &World, to: &str) -> usize {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn photo_migration_to_and_from_the_bucket_survives_a_killed_node() {
     let mut store = object_store().await;
     let mut settings = store.settings();
@@ -71,6 +72,7 @@ async fn photo_migration_to_and_from_the_bucket_survives_a_killed_node() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn photo_migration_to_nodes_reads_every_page_of_the_bucket_listing() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
@@ -86,6 +88,7 @@ async fn photo_migration_to_nodes_reads_every_page_of_the_bucket_listing() {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn photo_migration_to_nodes_waits_for_the_repair_of_a_damaged_photo() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
@@ -111,9 +114,10 @@ async fn photo_migration_to_nodes_waits_for_the_repair_of_a_damaged_photo() {
 }
 
 #[tokio::test]
-async fn photos_stored_by_the_previous_release_migrate_to_the_bucket() {
+#[ignore = "needs clamd and SeaweedFS"]
+async fn photos_stored_by_a_release_without_buckets_migrate_to_the_bucket() {
     let (store, folder) = (object_store().await, tempfile::tempdir().unwrap());
-    let recorded = unpack(&releases::all().pop().unwrap(), folder.path()).await;
+    let recorded = unpack(&releases::newest_below(9), folder.path()).await;
     let node = Node { environment: store.settings(), ..node_on(folder.path(), &recorded).await };
     let names = || {
         let files = files_below(&node.dir.join("data/blobs")).into_iter();

@@ -1,17 +1,23 @@
-//! Membership changes check the photos of a node that runs the last release.
+//! Membership changes check the photos of a node that runs an earlier release.
 
 use kit::clamd::Clamd;
 use kit::country;
 use kit::node::Node;
 use tests::cluster::Cluster;
-use tests::releases;
+use tests::releases::{self, Release};
 
 use super::{files_below, name, named_photo};
 use crate::joining::join;
 
 #[tokio::test]
-async fn node_of_the_last_release_has_all_photos_after_its_promotion() {
-    let release = releases::with_programs().pop().unwrap();
+#[ignore = "needs an earlier release and clamd"]
+async fn node_of_an_earlier_release_has_all_photos_after_its_promotion() {
+    for release in releases::with_programs() {
+        promote_node_of(&release).await;
+    }
+}
+
+async fn promote_node_of(release: &Release) {
     let (program, clamd) = (release.program(), Clamd::start().await.unwrap());
     let cluster = Cluster::create(&std::env::temp_dir(), 1, vec![clamd.setting()], Some(release.level)).await;
     cluster.load(&country::VILLAGES).await;

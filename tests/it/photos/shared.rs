@@ -15,11 +15,13 @@ async fn bytes_at(world: &World, node: usize, path: &str) -> (u16, Vec<u8>) {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd"]
 async fn photo_stored_on_the_nodes_is_sanitized_and_served_by_every_node() {
     keeps_the_contract(&World::new().await, 1).await;
 }
 
 #[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
 async fn photo_stored_in_a_bucket_is_sanitized_and_served_by_every_node() {
     let store = object_store().await;
     keeps_the_contract(&World::in_bucket(3, &store, &[]).await, 0).await;

@@ -4,10 +4,10 @@
 
 use rustix::process::geteuid;
 use tests::cluster::Cluster;
+use tests::program::require;
 
 use super::{
-    OWN, Proxy, ProxySetup, addresses_in_place, installed, nodes, nodes_without_log, on_ipv6_loopback,
-    promises,
+    OWN, Proxy, ProxySetup, addresses_in_place, nodes, nodes_without_log, on_ipv6_loopback, promises,
 };
 
 pub(super) const PROGRAM: &str = "/usr/sbin/haproxy";
@@ -31,10 +31,9 @@ pub(super) async fn start(cluster: &Cluster) -> Proxy {
 }
 
 #[tokio::test]
+#[ignore = "needs HAProxy"]
 async fn haproxy_fails_over_to_live_nodes() {
-    if !installed(&[PROGRAM]) {
-        return;
-    }
+    require(&[PROGRAM]);
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     let http = cluster.http();
@@ -49,10 +48,9 @@ async fn haproxy_fails_over_to_live_nodes() {
 }
 
 #[tokio::test]
+#[ignore = "needs HAProxy"]
 async fn events_and_checkpoints_are_not_delayed() {
-    if !installed(&[PROGRAM]) {
-        return;
-    }
+    require(&[PROGRAM]);
     let cluster = nodes_without_log().await;
     let proxy = start(&cluster).await;
     promises::events_are_not_buffered(&cluster, &proxy).await;

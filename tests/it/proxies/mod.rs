@@ -29,16 +29,6 @@ use tests::{process, wait};
 const NODES: usize = 3;
 const NODES_WANTED: u16 = 3;
 
-/// Whether a daemon and its dependencies are installed. If not, prints a notice that the test is skipped.
-#[expect(clippy::print_stderr, reason = "a skip must be seen")]
-pub(crate) fn installed(files: &[&str]) -> bool {
-    let missing = files.iter().find(|file| !Path::new(file).exists());
-    if let Some(missing) = missing {
-        eprintln!("SKIPPED: {missing} is missing: run `make setup`");
-    }
-    missing.is_none()
-}
-
 /// The path of the national results page.
 fn page() -> String {
     format!("/{CONTEST}/0")

@@ -3,10 +3,10 @@
 //! The test makes nginx write its temporary files elsewhere, so that Debian's folders stay untouched.
 
 use super::{
-    OWN, Proxy, ProxySetup, addresses_in_place, installed, nodes, nodes_without_log, on_ipv6_loopback,
-    promises,
+    OWN, Proxy, ProxySetup, addresses_in_place, nodes, nodes_without_log, on_ipv6_loopback, promises,
 };
 use tests::cluster::Cluster;
+use tests::program::require;
 
 pub(crate) const PROGRAM: &str = "/usr/sbin/nginx";
 /// The stream module, needed for officers' connections. Debian packages it separately.
@@ -52,10 +52,9 @@ pub(crate) async fn run(
 }
 
 #[tokio::test]
+#[ignore = "needs nginx"]
 async fn cached_pages_are_served_while_all_nodes_are_down() {
-    if !installed(&[PROGRAM, STREAM]) {
-        return;
-    }
+    require(&[PROGRAM, STREAM]);
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     let http = cluster.http();
@@ -70,10 +69,9 @@ async fn cached_pages_are_served_while_all_nodes_are_down() {
 }
 
 #[tokio::test]
+#[ignore = "needs nginx"]
 async fn events_and_checkpoints_are_not_delayed() {
-    if !installed(&[PROGRAM, STREAM]) {
-        return;
-    }
+    require(&[PROGRAM, STREAM]);
     let cluster = nodes_without_log().await;
     let proxy = start(&cluster).await;
     promises::events_are_not_buffered(&cluster, &proxy).await;

@@ -10,6 +10,7 @@ use kit::form;
 use serde_json::json;
 use tests::client::{self, Officer, send};
 use tests::cluster::Cluster;
+use tests::program::require;
 use tests::wait;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{JoinHandle, JoinSet};
@@ -17,7 +18,7 @@ use tokio::time::{MissedTickBehavior, interval};
 use uuid::Uuid;
 
 use super::haproxy::{PROGRAM, start};
-use super::{installed, nodes, page};
+use super::{nodes, page};
 
 const OFFICERS: usize = 6;
 const STATIONS_EACH: usize = 40;
@@ -82,10 +83,9 @@ async fn node_command(cluster: &Cluster, words: &[&str]) {
 }
 
 #[tokio::test]
+#[ignore = "needs HAProxy and the whole machine"]
 async fn writes_need_at_most_one_retry_when_a_node_leaves_the_proxy_pool() {
-    if !installed(&[PROGRAM]) {
-        return;
-    }
+    require(&[PROGRAM]);
     let cluster = nodes().await;
     cluster.terminate(NODE).await;
     // Until the node has bound its port, `ports::free` may give the same range of ten ports to the proxy. The proxy

@@ -3,8 +3,9 @@
 //! The test runs Varnish as the README describes, but with smaller caches.
 
 use tests::cluster::Cluster;
+use tests::program::require;
 
-use super::{Proxy, ProxySetup, addresses, installed, nodes, nodes_without_log, promises};
+use super::{Proxy, ProxySetup, addresses, nodes, nodes_without_log, promises};
 
 const PROGRAM: &str = "/usr/sbin/varnishd";
 
@@ -26,10 +27,9 @@ async fn start(cluster: &Cluster) -> Proxy {
 }
 
 #[tokio::test]
+#[ignore = "needs Varnish"]
 async fn cached_pages_are_served_while_all_nodes_are_down() {
-    if !installed(&[PROGRAM]) {
-        return;
-    }
+    require(&[PROGRAM]);
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     let http = cluster.http();
@@ -42,10 +42,9 @@ async fn cached_pages_are_served_while_all_nodes_are_down() {
 }
 
 #[tokio::test]
+#[ignore = "needs Varnish"]
 async fn events_and_checkpoints_are_not_delayed() {
-    if !installed(&[PROGRAM]) {
-        return;
-    }
+    require(&[PROGRAM]);
     let cluster = nodes_without_log().await;
     let proxy = start(&cluster).await;
     promises::events_are_not_buffered(&cluster, &proxy).await;

@@ -11,9 +11,10 @@ use reqwest::header::{CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, CONTENT_TYPE
 use serde_json::Value;
 use tests::cluster::Cluster;
 use tests::pictures;
+use tests::program::require;
 
 use super::{publish, report, serve, shown, unpacked, whole};
-use crate::proxies::{ProxySetup, installed, nginx};
+use crate::proxies::{ProxySetup, nginx};
 
 /// Fetches a URL. Returns the headers and the decompressed body.
 async fn fetched(http: &Client, url: &str) -> (HeaderMap, Vec<u8>) {
@@ -50,10 +51,9 @@ fn changes(manifest: &Value) -> BTreeMap<String, u64> {
 }
 
 #[tokio::test]
+#[ignore = "needs nginx and clamd"]
 async fn published_photos_and_downloads_are_served_while_all_nodes_are_down() {
-    if !installed(&[nginx::PROGRAM]) {
-        return;
-    }
+    require(&[nginx::PROGRAM]);
     let scanner = Clamd::start().await.unwrap();
     let settings = vec![scanner.setting()];
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, settings).await;

@@ -3,17 +3,16 @@
 use std::path::PathBuf;
 
 use kit::country::{CONTEST, stations};
-use tests::program::rakit;
+use tests::program::{rakit, require};
 use tests::wait;
 
 use super::{publish, report, serve, shown};
-use crate::proxies::{ProxySetup, installed, nginx, nodes};
+use crate::proxies::{ProxySetup, nginx, nodes};
 
 #[tokio::test]
+#[ignore = "needs nginx"]
 async fn nginx_serves_the_log_from_disk_and_proxies_proofs() {
-    if !installed(&[nginx::PROGRAM]) {
-        return;
-    }
+    require(&[nginx::PROGRAM]);
     let cluster = nodes().await;
     let index = report(&cluster, 0, 90).await;
     shown(&cluster, 0..3, index).await;

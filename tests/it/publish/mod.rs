@@ -23,10 +23,10 @@ use tests::client::send;
 use tests::cluster::Cluster;
 use tests::files::{files_below, text};
 use tests::pictures::sha256;
-use tests::program::{path_of, rakit};
+use tests::program::{path_of, rakit, require};
 use tests::wait;
 
-use crate::proxies::{Proxy, ProxySetup, addresses_in_place, installed, nginx, nodes};
+use crate::proxies::{Proxy, ProxySetup, addresses_in_place, nginx, nodes};
 
 /// Pages whose published file must equal the node's answer byte for byte.
 const PAGES: [&str; 15] = [
@@ -128,10 +128,9 @@ async fn unpacked(http: &Client, url: &str) -> Vec<u8> {
 }
 
 #[tokio::test]
+#[ignore = "needs nginx"]
 async fn published_files_match_the_nodes_pages() {
-    if !installed(&[nginx::PROGRAM]) {
-        return;
-    }
+    require(&[nginx::PROGRAM]);
     let cluster = nodes().await;
     let index = report(&cluster, 0, 90).await;
     shown(&cluster, 0..3, index).await;

@@ -1,9 +1,6 @@
 //! Checks that downloaded files open in common desktop programs.
 //!
-//! Invariant: the numbers that `LibreOffice` and poppler read equal those in the CSV file and in `/results`. A test
-//! prints a notice if its program is missing.
-
-use std::path::Path;
+//! Invariant: the numbers that `LibreOffice` and poppler read equal those in the CSV file and in `/results`.
 
 use kit::command::CommandOutput;
 use kit::country::{CONTEST, stations};
@@ -11,20 +8,10 @@ use serde_json::Value;
 use tempfile::TempDir;
 use tests::cluster::Cluster;
 use tests::files::write_bytes;
-use tests::program::run;
+use tests::program::{require, run};
 use tokio::process::Command;
 
 use super::{counted, election_report};
-
-/// Whether a program is installed. If not, prints a notice that the check is skipped.
-#[expect(clippy::print_stderr, reason = "a skip must be seen")]
-pub(super) fn installed(program: &str, package: &str) -> bool {
-    let there = Path::new(program).exists();
-    if !there {
-        eprintln!("SKIPPED: {program} is missing: `apt-get install {package}`");
-    }
-    there
-}
 
 /// Downloads a result file into a folder.
 async fn file(cluster: &Cluster, folder: &TempDir, name: &str) -> std::path::PathBuf {
@@ -51,9 +38,7 @@ fn cells(text: &str) -> Vec<Vec<String>> {
 
 /// A region's workbook has the same rows as its CSV file.
 async fn workbook(cluster: &Cluster, folder: &TempDir, region: &str, rows: usize) {
-    if !installed("/usr/bin/soffice", "libreoffice-calc-nogui") {
-        return;
-    }
+    require(&["/usr/bin/soffice"]);
     let book = file(cluster, folder, &format!("{region}.xlsx")).await;
     let words = ["--headless", "--convert-to", "csv", "--outdir", "dari-excel", book.to_str().unwrap()];
     ran("soffice", &words, folder).await;
@@ -69,9 +54,7 @@ async fn workbook(cluster: &Cluster, folder: &TempDir, region: &str, rows: usize
 }
 
 async fn document(cluster: &Cluster, folder: &TempDir, results: &Value) {
-    if !installed("/usr/bin/pdftotext", "poppler-utils") {
-        return;
-    }
+    require(&["/usr/bin/pdftotext"]);
     let document = file(cluster, folder, "0.pdf").await;
     let text = ran("pdftotext", &["-layout", document.to_str().unwrap(), "-"], folder).await.stdout;
     let grouped = |count: &Value| {
@@ -106,6 +89,7 @@ async fn common_data_format(cluster: &Cluster, folder: &TempDir, results: &Value
 }
 
 #[tokio::test]
+#[ignore = "needs LibreOffice and Poppler"]
 async fn downloads_open_in_desktop_programs() {
     let (cluster, _) = counted().await;
     let folder = tempfile::Builder::new().prefix("rakit-berkas-").tempdir().expect("a folder");
@@ -114,22 +98,22 @@ async fn downloads_open_in_desktop_programs() {
     common_data_format(&cluster, &folder, &results).await;
     document(&cluster, &folder, &results).await;
     workbook(&cluster, &folder, "32", 120).await;
-    if installed("/usr/bin/soffice", "libreoffice-calc-nogui") {
-        let book = file(&cluster, &folder, "32.people.xlsx").await;
-        let words = ["--headless", "--convert-to", "csv", "--outdir", "dari-excel", book.to_str().unwrap()];
-        ran("soffice", &words, &folder).await;
-        let opened = std::fs::read(folder.path().join("dari-excel/32.people.csv")).unwrap();
-        let opened = String::from_utf8_lossy(&opened);
-        let lines: Vec<&str> = opened.lines().collect();
-        assert!(
-            lines[1].contains("versi") && lines[2].contains("PASANGAN 3") && lines[3].starts_with("32.01."),
-            "{opened}"
-        );
-        assert_eq!(lines.len(), 3 + 120);
-    }
+    require(&["/usr/bin/soffice"]);
+    let book = file(&cluster, &folder, "32.people.xlsx").await;
+    let words = ["--headless", "--convert-to", "csv", "--outdir", "dari-excel", book.to_str().unwrap()];
+    ran("soffice", &words, &folder).await;
+    let opened = std::fs::read(folder.path().join("dari-excel/32.people.csv")).unwrap();
+    let opened = String::from_utf8_lossy(&opened);
+    let lines: Vec<&str> = opened.lines().collect();
+    assert!(
+        lines[1].contains("versi") && lines[2].contains("PASANGAN 3") && lines[3].starts_with("32.01."),
+        "{opened}"
+    );
+    assert_eq!(lines.len(), 3 + 120);
 }
 
 #[tokio::test]
+#[ignore = "needs LibreOffice and Poppler"]
 async fn workbook_has_every_station_of_a_large_province() {
     const VILLAGES: u32 = 75;
     const STATIONS: u32 = 800;

@@ -12,12 +12,11 @@ use kit::node::{ADMIN, PASSWORD};
 use serde_json::{Value, json};
 use tests::client::Officer;
 use tests::cluster::Cluster;
-use tests::program::run;
+use tests::program::{require, run};
 use tests::regions::{self, ShippedRegion};
 use tests::{browser, pictures};
 use tokio::process::Command;
 
-use super::downloads::installed;
 use super::webkit::WebKit;
 use super::{form_of, held_form, photo, report, shown};
 
@@ -124,6 +123,7 @@ async fn play(scanner: Option<Clamd>, file: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn every_public_page_is_accessible() {
     let nation = Nation::with(Some(Clamd::start().await.unwrap())).await;
     let table = "kode_wilayah;peserta;suara;nomor_sekarang\n31;<b>A</b>;1.500;\n31;B;400;2\n32;B;100;2\n";
@@ -136,11 +136,13 @@ async fn every_public_page_is_accessible() {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser"]
 async fn result_page_is_small_and_refreshes_itself() {
     play(None, "site-live").await;
 }
 
 #[tokio::test]
+#[ignore = "needs a browser"]
 async fn kiosk_mode_works_in_a_browser() {
     play(None, "site-kiosk").await;
 }
@@ -153,10 +155,9 @@ fn drawn(path: &Path) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser"]
 async fn public_pages_render_in_firefox() {
-    if !installed("/usr/bin/firefox-esr", "firefox-esr") {
-        return;
-    }
+    require(&["/usr/bin/firefox-esr"]);
     let nation = Nation::with(None).await;
     nation.counted().await;
     let home = tempfile::Builder::new().prefix("rakit-firefox-").tempdir().expect("a folder");
@@ -173,11 +174,9 @@ async fn public_pages_render_in_firefox() {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser"]
 async fn public_pages_render_in_webkit() {
     const SIZE: (u32, u32) = (1_280, 1_400);
-    if !WebKit::is_installed() {
-        return;
-    }
     let nation = Nation::with(None).await;
     nation.counted().await;
     let webkit = WebKit::start(nation.cluster.http().clone(), SIZE).await;

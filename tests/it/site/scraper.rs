@@ -127,6 +127,7 @@ async fn photographed(scanner: &Clamd) -> Cluster {
 }
 
 #[tokio::test]
+#[ignore = "needs clamd"]
 async fn totals_scraped_from_sirekap_files_match_the_results_api() {
     let scanner = Clamd::start().await.unwrap();
     let cluster = photographed(&scanner).await;

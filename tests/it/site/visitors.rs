@@ -23,6 +23,7 @@ async fn setting_hides_the_leading_candidates_on_the_map() {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and the whole machine"]
 async fn console_shows_lost_nodes_and_a_rollout_within_five_polls() {
     let cluster = Cluster::empty().await;
     let nodes = cluster.nodes();
@@ -35,6 +36,7 @@ async fn console_shows_lost_nodes_and_a_rollout_within_five_polls() {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser and the whole machine"]
 async fn visitor_can_follow_the_tour_that_the_demo_prints() {
     let folder = tempfile::tempdir().unwrap();
     let demo = Demo::played(folder.path(), &[]).await;

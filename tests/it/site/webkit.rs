@@ -10,10 +10,9 @@ use std::time::Duration;
 use reqwest::Client;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::{Value, json};
+use tests::program::require;
 use tests::wait;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
-
-use super::downloads::installed;
 
 /// The browser that comes with the engine.
 const BROWSER: &str = "/usr/lib/x86_64-linux-gnu/webkit2gtk-4.1/MiniBrowser";
@@ -29,13 +28,9 @@ pub(super) struct WebKit {
 }
 
 impl WebKit {
-    pub(super) fn is_installed() -> bool {
-        let there = [("/usr/bin/WebKitWebDriver", "webkit2gtk-driver"), ("/usr/bin/Xvfb", "xvfb")];
-        there.into_iter().all(|(program, package)| installed(program, package))
-    }
-
     /// Starts a display, the driver and a browser window of this size.
     pub(super) async fn start(http: Client, (width, height): (u32, u32)) -> Self {
+        require(&["/usr/bin/WebKitWebDriver", "/usr/bin/Xvfb"]);
         let (display, number) = display((width, height)).await;
         let port = TcpListener::bind(("127.0.0.1", 0))
             .and_then(|socket| socket.local_addr())

@@ -34,6 +34,7 @@ async fn settled_report(cluster: &Cluster, received: u64) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "needs Gammu"]
 async fn gateway_receives_and_answers_sms_through_a_modem() {
     let (cluster, station) = (sms::cluster(1).await, &stations()[0]);
     let text = typed(&cluster, station).await;

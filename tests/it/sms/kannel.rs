@@ -88,6 +88,7 @@ impl Kannel {
 }
 
 #[tokio::test]
+#[ignore = "needs Kannel"]
 async fn gateway_receives_and_answers_sms_through_kannel() {
     let (cluster, stations) = (sms::cluster(1).await, stations());
     let mut kannel = Kannel::start(cluster.folder()).await;

@@ -24,6 +24,7 @@ async fn define(cluster: &Cluster, accounts: &[Value]) {
 }
 
 #[tokio::test]
+#[ignore = "needs a browser, clamd and Gammu"]
 async fn entry_app_fetches_the_receipt_of_an_sms_form_when_back_online() {
     let scanner = Clamd::start().await.unwrap();
     let cluster = cluster(vec![scanner.setting()], None).await;
@@ -52,6 +53,7 @@ async fn entry_app_fetches_the_receipt_of_an_sms_form_when_back_online() {
 }
 
 #[tokio::test]
+#[ignore = "needs Poppler"]
 async fn account_reimport_adds_sms_codes_to_the_printed_sheets() {
     let cluster = cluster(Vec::new(), Some(7)).await;
     // Create more accounts than fit on one page of the account list. Their names (`m0`, `m1`, ...) sort between the

@@ -5,7 +5,6 @@
 //! dies with the thread that started it, and every wait has a deadline.
 #![forbid(unsafe_code)]
 #![allow(
-    clippy::indexing_slicing,
     clippy::missing_panics_doc,
     reason = "a failure of the machine is an error; a panic is a failed assertion or a wrong argument"
 )]
@@ -31,4 +30,9 @@ use std::path::Path;
 pub fn write_file(path: &Path, text: &str) -> io::Result<()> {
     let written = std::fs::File::create(path).and_then(|mut file| file.write_all(text.as_bytes()));
     written.map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", path.display())))
+}
+
+/// Whether a run must fail if a server is missing, where it could go on without. CI sets `RAKIT_REQUIRE_SERVERS`.
+pub fn servers_are_required() -> bool {
+    std::env::var_os("RAKIT_REQUIRE_SERVERS").is_some()
 }

@@ -1,33 +1,37 @@
 //! Finds free ports, and assigns them to nodes as `rakit init` does.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::TcpListener;
 use std::ops::Range;
 use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixListener};
-use std::sync::{Mutex, PoisonError};
 
 /// Ports for test nodes, below the kernel's ephemeral range.
 const RANGE: Range<u16> = 20_000..31_000;
 /// Distance between the ports of two nodes.
 const PER_NODE: u16 = 10;
 
-/// The port ranges that this process has reserved, keyed by the first port of each range.
-static RESERVATIONS: Mutex<BTreeMap<u16, UnixListener>> = Mutex::new(BTreeMap::new());
-
-/// Reserves one node's ports until this process ends, so that no other test takes them while the node is down.
-fn reserve(first_port: u16) -> bool {
-    let mut reservations = RESERVATIONS.lock().unwrap_or_else(PoisonError::into_inner);
-    // The lock is an abstract Unix socket: only one process per network namespace can bind it, and it leaves no file.
-    reservations.contains_key(&first_port)
-        || SocketAddr::from_abstract_name(format!("rakit-test-ports-{first_port}"))
-            .and_then(|name| UnixListener::bind_addr(&name))
-            .map(|socket| reservations.insert(first_port, socket))
-            .is_ok()
+thread_local! {
+    /// The port ranges that this thread has reserved, keyed by the first port of each range. `cargo test` runs tests as
+    /// threads of one process.
+    static RESERVATIONS: RefCell<BTreeMap<u16, UnixListener>> = const { RefCell::new(BTreeMap::new()) };
 }
 
-/// Finds a free port range for `nodes` nodes, and returns its first port. Skips ports that another process reserved.
+/// Reserves one node's ports until this thread ends, so that no other test takes them while the node is down.
+fn reserve(first_port: u16) -> bool {
+    RESERVATIONS.with_borrow_mut(|reservations| {
+        // The lock is an abstract Unix socket: it can be bound only once per network namespace, and it leaves no file.
+        reservations.contains_key(&first_port)
+            || SocketAddr::from_abstract_name(format!("rakit-test-ports-{first_port}"))
+                .and_then(|name| UnixListener::bind_addr(&name))
+                .map(|socket| reservations.insert(first_port, socket))
+                .is_ok()
+    })
+}
+
+/// Finds a free port range for `nodes` nodes, and returns its first port. Skips ports that another thread reserved.
 pub fn free(nodes: u16) -> io::Result<u16> {
     let step = nodes * PER_NODE;
     let ranges = (RANGE.end - RANGE.start) / step;

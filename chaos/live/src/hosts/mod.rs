@@ -163,6 +163,10 @@ mod tests {
     #[test]
     #[ignore = "needs root, iproute2 and nftables"]
     fn partition_drops_packets_until_healed() {
+        if kit::servers_are_required() {
+            run("ip", &["-Version"]).unwrap();
+            run("nft", &["--version"]).unwrap();
+        }
         // Use a separate thread, so that a failure cannot leave other tests in the wrong namespace.
         let tried = std::thread::spawn(|| {
             let hosts = Hosts::new(3)?;

@@ -151,8 +151,9 @@ async fn play(
     let virus =
         if plan.bugs.contains(&ScenarioBug::BlindScanner) { "in no upload" } else { photographers::VIRUS };
     let parent = plan.common.parent_dir();
+    let is_required = kit::servers_are_required();
     let scanner = match Clamd::start_in(&parent, virus.as_bytes()).await {
-        Err(error) if error.kind() != ErrorKind::NotFound => return Err(harness(error)),
+        Err(error) if is_required || error.kind() != ErrorKind::NotFound => return Err(harness(error)),
         started => started.map_err(|missing| missing.to_string()),
     };
     let (mut kinds, mut blueprint) = prepare(plan, rakit, scanner.as_ref().ok())?;
