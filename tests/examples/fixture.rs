@@ -2,18 +2,14 @@
 //! `tests/fixtures/make` packs it. Later releases must be able to open all of it.
 //!
 //! Invariant: the recorded answers come from the release itself. This program knows nothing of the storage format.
-#![allow(
-    clippy::expect_used,
-    clippy::indexing_slicing,
-    clippy::panic,
-    reason = "what a release does not do is no fixture of it"
-)]
+#![allow(clippy::expect_used, clippy::panic, reason = "what a release does not do is no fixture of it")]
 
 use std::path::PathBuf;
 
 use kit::clamd::Clamd;
 use kit::country::{CONTEST, VILLAGES, contests_json, stations};
 use kit::form;
+use kit::seaweed::Seaweed;
 use serde_json::{Map, Value, json};
 use tests::client::{Officer, send};
 use tests::cluster::Cluster;
@@ -29,7 +25,8 @@ const MOVED: &str = "3101011001099";
 async fn main() {
     let target = std::env::args().nth(1).map(PathBuf::from).expect("the folder to leave it in");
     let clamd = Clamd::start().await.expect("clamd starts");
-    let settings = vec![clamd.setting()];
+    let store = Seaweed::start(&std::env::temp_dir()).await.expect("the object store starts");
+    let settings = [vec![clamd.setting()], store.settings(), sms::environment()].concat();
     let cluster = Cluster::alone(&std::env::temp_dir(), settings).await;
     cluster.load(&VILLAGES).await;
     let (public, ops) = (cluster.nodes()[0].public.clone(), cluster.nodes()[0].ops.clone());
@@ -38,6 +35,10 @@ async fn main() {
     rehearse(&cluster).await;
     fill(&cluster).await;
     amend(&cluster).await;
+    // The photo ends up on the node, so that the fixture needs no bucket. The row that says so remains.
+    for place in ["bucket", "nodes"] {
+        cluster.rakit(&["attachments", "move", "--to", place]).await.expect_code(0);
+    }
     let log = signed_tree(&cluster).await;
     let backup = target.join("backup");
     rakit(["backup", text(&backup), "--ops", &ops, "--json"]).await.expect_code(0);
@@ -76,7 +77,7 @@ async fn answers(cluster: &Cluster, public: &str, index: u64) -> Map<String, Val
     answers
 }
 
-/// Writes forms in every state, accounts of several roles, sessions, an answered complaint and a photo.
+/// Writes forms in every state, accounts of several roles, sessions, an SMS key, an answered complaint and a photo.
 async fn fill(cluster: &Cluster) {
     let admin = cluster.admin(0).await;
     let base = &cluster.nodes()[0].officer;
@@ -91,6 +92,8 @@ async fn fill(cluster: &Cluster) {
     let officer = login("petugas-uji", "kata sandi petugas").await;
     let reviewer = login("pembaca-uji", "kata sandi pembaca").await;
     let certifier = login("pengesah-uji", "kata sandi pengesah").await;
+    // This stores the officer's SMS key.
+    officer.get("/api/v1/me/sms").await.expect_status(200);
     let read = form::of_votes([100, 60, 40], 5);
     // The first station's form is reported with a photo, then reviewed and certified.
     let photo = officer.upload("image/jpeg", pictures::photo(1, (640, 480))).await;
@@ -133,7 +136,7 @@ async fn rehearse(cluster: &Cluster) {
     change(cluster, &["rehearsal", "end", "--yes"]).await;
 }
 
-/// Withdraws one station and moves another, each with a form, and corrects the contest's name.
+/// Withdraws one station and moves another, each with a form, corrects the contest's name, and disqualifies an option.
 async fn amend(cluster: &Cluster) {
     let stations = stations();
     change(cluster, &["stations", "withdraw", &stations[5]]).await;
@@ -142,6 +145,7 @@ async fn amend(cluster: &Cluster) {
     contests["contests"][0]["name"] = json!("Presiden dan Wakil Presiden (diralat)");
     let file = cluster.write("corrected.json", &contests.to_string());
     change(cluster, &["import", "contests", &file, "--corrections"]).await;
+    change(cluster, &["contests", "disqualify", CONTEST, "--number", "3"]).await;
 }
 
 /// Waits until the signed totals cover every event, then returns the size and root hash of the transparency log.

@@ -230,7 +230,7 @@ spec:
               app.kubernetes.io/name: rakit
       initContainers:
         - name: prepare
-          image: rakit:0.4.0
+          image: rakit:0.5.0
           command: [bash, /etc/rakit/prepare]
           env: &environment
             - name: RAKIT_NODE_NAME
@@ -263,7 +263,7 @@ spec:
             - {name: invitation, mountPath: /invitation, readOnly: true}
       containers:
         - name: rakit
-          image: rakit:0.4.0
+          image: rakit:0.5.0
           args: [serve, --config, /etc/rakit/rakit.toml]
           env: *environment
           securityContext: *confined
