@@ -300,11 +300,20 @@ fn ingest_preserves_live_table_despite_leftover_hard_link() {
 #[cfg(feature = "rocks")]
 #[test]
 fn flush_waits_while_compaction_is_behind() {
+    // All databases of a process share the compaction threads, and `cargo test` runs other tests in this process.
+    const ALONE: &str = "RAKIT_TEST_OWN_PROCESS";
+    if std::env::var_os(ALONE).is_none() {
+        let mut child = std::process::Command::new(std::env::current_exe().unwrap());
+        child.args(["--exact", "engine::contract::flush_waits_while_compaction_is_behind"]).env(ALONE, "1");
+        let printed = String::from_utf8(child.output().unwrap().stdout).unwrap();
+        assert!(printed.contains(" 1 passed;"), "{printed}");
+        return;
+    }
     let directory = tempfile::tempdir().unwrap();
     let disk = super::rocks::RocksDisk::new(directory.path());
     let engine = disk.open("state", Purpose::State, OpenMode::Create).unwrap();
     let flush = |value: u8| engine.ingest(&mut [(&b"key"[..], Some(&[value][..]))].into_iter()).unwrap();
-    // Stop compaction. The setting is process-wide, which is safe because each test runs in its own process.
+    // Stop compaction.
     let mut threads = rocksdb::Env::new().unwrap();
     threads.set_background_threads(0);
     let runs_max = super::rocks_options::RUNS_MAX;
