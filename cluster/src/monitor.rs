@@ -46,7 +46,7 @@ impl<E: Engine> Monitor<E> {
 
     /// Tracks how long ago a majority last acknowledged this leader. Heartbeats carry that age to the followers. Also
     /// transfers leadership when the watchdog requests it.
-    pub(crate) async fn watch_quorum(self, tracker: Arc<LeaderTracker<E>>, drain: Arc<Drain<E>>) {
+    pub(crate) async fn watch_quorum(self: Arc<Self>, tracker: Arc<LeaderTracker<E>>, drain: Arc<Drain<E>>) {
         let interval = Duration::from_millis(self.node.settings().timers.heartbeat_ms);
         while !self.node.should_stop() {
             tracker.note_own_quorum();
@@ -74,7 +74,7 @@ impl<E: Engine> Monitor<E> {
     }
 
     /// Greets all peers periodically, and checks this node's clock against theirs.
-    pub(crate) async fn watch_peers(self, greetings: Arc<Greetings<E>>, skew: Arc<ClockSkew<E>>) {
+    pub(crate) async fn watch_peers(self: Arc<Self>, greetings: Arc<Greetings<E>>, skew: Arc<ClockSkew<E>>) {
         let mut checked_at = runtime::now();
         while !self.node.should_stop() {
             let had_peers = greetings.run_round().await;
@@ -108,8 +108,28 @@ impl<E: Engine> Monitor<E> {
         }
     }
 
+    /// Logs the faults that a comparison with the peers cannot find, because all clocks may share them.
+    fn log_clock_faults(&self) {
+        let is_due = |topic| self.node.reminders().due((self.node.id(), topic));
+        let step_ms = self.node.clock_step_ms();
+        if step_ms != 0 && is_due("clock step") {
+            tracing::error!(
+                step_ms,
+                "the clock made a large step, which this node does not follow; correct the time source, or restart the \
+                 nodes one by one if the new time is right"
+            );
+        }
+        let ahead_ms = self.node.log_time_ahead_ms();
+        if ahead_ms > STEP_MS_MAX && is_due("log time") {
+            tracing::error!(
+                ahead_ms,
+                "log time is ahead of this node's clock; see docs/operating/recover.md"
+            );
+        }
+    }
+
     /// Transfers leadership away if this node's disk is nearly full, or if flushes of the state stall.
-    pub(crate) async fn watch_disk(self, disk: Arc<DiskMonitor<E>>) {
+    pub(crate) async fn watch_disk(self: Arc<Self>, disk: Arc<DiskMonitor<E>>) {
         let mut applied = 0;
         let mut stalled_checks = 0_u32;
         while !self.node.should_stop() {
@@ -144,7 +164,7 @@ impl<E: Engine> Monitor<E> {
     }
 
     /// Periodically compares state hashes. If this node's state is quarantined, it may not lead until that is replaced.
-    pub(crate) async fn watch_state(self, equality: Arc<Equality<E>>) {
+    pub(crate) async fn watch_state(self: Arc<Self>, equality: Arc<Equality<E>>) {
         while self.node.pause(STATE_INTERVAL).await {
             equality.compare_states().await;
             let quarantined = self.node.machine().is_quarantined();

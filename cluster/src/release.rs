@@ -33,7 +33,7 @@ enum ReleaseRecord {
 
 /// Starts the task that waits until this node has caught up, and then records its release.
 pub(crate) fn spawn<E: Engine>(node: Arc<LocalNode<E>>, proposals: Arc<Proposals<E>>) {
-    runtime::spawn(async move {
+    runtime::supervise("release", (node, proposals), |(node, proposals)| async move {
         while !node.should_stop() {
             if node.wait_recovered(RECOVERY_ROUND).await {
                 record(&node, &proposals).await;

@@ -3,12 +3,17 @@
 //! Invariant: only this module and the types it re-exports use tokio's clock or spawner.
 
 use std::future::Future;
+use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use openraft::Instant as _;
 use openraft::type_config::TypeConfigExt as _;
 
 use crate::types::{Runtime, TypeConfig};
+
+/// Pause before a background task that panicked is restarted.
+const RESTART_PAUSE: Duration = Duration::from_secs(1);
 
 pub(crate) type Instant = openraft::type_config::alias::InstantOf<TypeConfig>;
 
@@ -33,6 +38,26 @@ pub(crate) async fn timeout<T: Send>(
 
 pub(crate) fn spawn(future: impl Future<Output = ()> + Send + 'static) {
     drop(TypeConfig::spawn(future));
+}
+
+/// Spawns a background task, and restarts it after each panic. Ending the node instead would let one bad row end every
+/// leader in turn. Each run gets a clone of `state`.
+pub(crate) fn supervise<S, F>(name: &'static str, state: S, task: impl Fn(S) -> F + Send + 'static)
+where
+    S: Clone + Send + 'static,
+    F: Future<Output = ()> + Send,
+{
+    spawn(async move { while panicked(name, task(state.clone())).await {} });
+}
+
+/// Runs a background task to its end. After a panic, logs that, pauses and returns true.
+pub(crate) async fn panicked(name: &'static str, task: impl Future<Output = ()> + Send) -> bool {
+    let has_panicked = AssertUnwindSafe(task).catch_unwind().await.is_err();
+    if has_panicked {
+        tracing::error!(task = name, "a background task panicked; restarting it");
+        sleep(RESTART_PAUSE).await;
+    }
+    has_panicked
 }
 
 pub(crate) fn since(instant: Instant) -> Duration {
@@ -65,4 +90,22 @@ pub(crate) fn random_byte() -> u8 {
     // openraft exposes its random generator only by drawing an election timeout, so draw a timeout in `0..256`.
     let range = openraft::Config { election_timeout_min: 0, election_timeout_max: 256, ..Default::default() };
     u8::try_from(range.new_rand_election_timeout::<Runtime>()).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn supervised_task_restarts_after_a_panic_but_not_after_its_end() {
+        let runs = Arc::new(AtomicU32::new(0));
+        supervise("test", Arc::clone(&runs), |runs| async move {
+            assert!(runs.fetch_add(1, Ordering::Relaxed) >= 2);
+        });
+        sleep(RESTART_PAUSE * 10).await;
+        assert_eq!(runs.load(Ordering::Relaxed), 3);
+    }
 }

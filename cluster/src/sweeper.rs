@@ -21,7 +21,7 @@ const ROUND: Duration = Duration::from_secs(5);
 const SCAN_SESSIONS_MAX: usize = EXPIRED_SESSIONS_MAX;
 
 pub(crate) fn spawn<E: Engine>(node: Arc<LocalNode<E>>, proposals: Arc<Proposals<E>>) {
-    runtime::spawn(async move {
+    runtime::supervise("sweeper", (node, proposals), |(node, proposals)| async move {
         let mut after = None;
         while node.pause(ROUND).await {
             after = if node.is_leader() { sweep_sessions(&node, &proposals, after).await } else { None };

@@ -45,7 +45,7 @@ impl<E: Engine> Timekeeper<E> {
         Self { node, proposals, skew }
     }
 
-    pub(crate) async fn run(self) {
+    pub(crate) async fn run(&self) {
         let mut marked_at = runtime::now();
         while !self.node.should_stop() {
             self.wait_for_entries().await;

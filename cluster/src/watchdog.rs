@@ -3,6 +3,7 @@
 //! Invariant: a node with a stalled disk first refuses proposals, then stops leading, then exits.
 
 use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -88,7 +89,9 @@ impl<E: Engine> Watchdog<E> {
                 let late = runtime::since(began).saturating_sub(round);
                 round = if unsynced_ms == 0 { IDLE_ROUND } else { ROUND };
                 let unsynced_ms = pauses.correct(unsynced_ms, late);
-                before = self.watch(before, unsynced_ms, election_max_ms);
+                let watch = AssertUnwindSafe(|| self.watch(before, unsynced_ms, election_max_ms));
+                // After a panic, the next round tries the same step again.
+                before = catch_unwind(watch).unwrap_or(before);
             }
         })?;
         Ok(())

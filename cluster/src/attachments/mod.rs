@@ -136,12 +136,9 @@ impl<E: Engine> Attachments<E> {
 
     /// Starts background replication, scrubbing and counting.
     pub(crate) fn spawn(self: &Arc<Self>) {
-        let puller = Arc::clone(self);
-        runtime::spawn(async move { puller.pull_attachments().await });
-        let scrubber = Arc::clone(self);
-        runtime::spawn(async move { scrubber.scrub_attachments().await });
-        let counter = Arc::clone(self);
-        runtime::spawn(async move { counter.count_attachments().await });
+        runtime::supervise("pull", Arc::clone(self), |own| async move { own.pull_attachments().await });
+        runtime::supervise("scrub", Arc::clone(self), |own| async move { own.scrub_attachments().await });
+        runtime::supervise("count", Arc::clone(self), |own| async move { own.count_attachments().await });
     }
 
     pub(crate) fn status(&self) -> AttachmentStatus {

@@ -5,6 +5,7 @@
 
 use std::io;
 use std::ops::ControlFlow;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -33,8 +34,10 @@ pub(crate) fn spawn<E: Engine>(equality: &Arc<Equality<E>>) -> io::Result<()> {
         let mut wait = FIRST_PASS.min(interval);
         while equality.rest(wait).is_continue() {
             let began = runtime::now();
-            if equality.node.machine().quarantine().is_none() {
-                equality.scrub_once();
+            if !equality.node.machine().is_quarantined()
+                && catch_unwind(AssertUnwindSafe(|| equality.scrub_once())).is_err()
+            {
+                tracing::error!("the scrubber panicked; it restarts with its next pass");
             }
             wait = interval.saturating_sub(runtime::since(began));
         }

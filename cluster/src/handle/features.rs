@@ -31,7 +31,7 @@ use crate::read::Reads;
 use crate::rpc::fence::Fence;
 use crate::rpc::heartbeats::Heartbeats;
 use crate::rpc::transfers::Transfers;
-use crate::runtime;
+use crate::runtime::supervise;
 use crate::server::PeerServer;
 use crate::server::dispatch::Handlers;
 use crate::server::raft::RaftHandlers;
@@ -185,25 +185,29 @@ impl<E: Engine> Features<E> {
     /// different run.
     pub(super) fn spawn_tasks(&self, configured_election_max_ms: u64) -> io::Result<()> {
         let Self { node, proposals, .. } = self;
-        let monitor = || Monitor::new(node.clone(), self.fitness.clone(), self.transfer.clone());
+        let monitor = || Arc::new(Monitor::new(node.clone(), self.fitness.clone(), self.transfer.clone()));
         sweeper::spawn(node.clone(), proposals.clone());
-        runtime::spawn(Timekeeper::new(node.clone(), proposals.clone(), self.skew.clone()).run());
-        runtime::spawn(monitor().watch_quorum(self.tracker.clone(), self.drain.clone()));
-        let housekeeping = self.housekeeping.clone();
-        runtime::spawn(async move { housekeeping.run().await });
-        let housekeeping = self.housekeeping.clone();
-        runtime::spawn(async move { housekeeping.flush_regularly().await });
-        let watcher = node.clone();
-        let transfers = self.replication.transfers.clone();
-        runtime::spawn(async move {
-            watcher.watch_for_stop().await;
-            transfers.stop();
-        });
-        runtime::spawn(monitor().watch_peers(self.greetings.clone(), self.skew.clone()));
+        let timekeeper = Arc::new(Timekeeper::new(node.clone(), proposals.clone(), self.skew.clone()));
+        supervise("timekeeper", timekeeper, |timekeeper| async move { timekeeper.run().await });
+        let state = (monitor(), self.tracker.clone(), self.drain.clone());
+        supervise("quorum", state, |(monitor, tracker, drain)| monitor.watch_quorum(tracker, drain));
+        supervise("housekeeping", self.housekeeping.clone(), |own| async move { own.run().await });
+        supervise("flushing", self.housekeeping.clone(), |own| async move { own.flush_regularly().await });
+        supervise(
+            "stop",
+            (node.clone(), self.replication.transfers.clone()),
+            |(node, transfers)| async move {
+                node.watch_for_stop().await;
+                transfers.stop();
+            },
+        );
+        let state = (monitor(), self.greetings.clone(), self.skew.clone());
+        supervise("peers", state, |(monitor, greetings, skew)| monitor.watch_peers(greetings, skew));
         release::spawn(node.clone(), proposals.clone());
         self.attachments.spawn();
-        runtime::spawn(monitor().watch_disk(self.disk.clone()));
-        runtime::spawn(monitor().watch_state(self.equality.clone()));
+        supervise("disk", (monitor(), self.disk.clone()), |(monitor, disk)| monitor.watch_disk(disk));
+        let state = (monitor(), self.equality.clone());
+        supervise("equality", state, |(monitor, equality)| monitor.watch_state(equality));
         scrubber::spawn(&self.equality)?;
         Watchdog::new(self.raft.clone(), node.clone(), self.admission.clone(), self.transfer.clone())
             .spawn(configured_election_max_ms)

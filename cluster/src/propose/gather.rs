@@ -42,9 +42,11 @@ struct QueuedWrite {
 pub(super) struct Gatherer(mpsc::Sender<QueuedWrite>);
 
 impl Gatherer {
-    pub(super) fn start<E: Engine>(raft: RaftHandle<E>, applied: watch::Receiver<u64>) -> Self {
-        let (sender, queue) = mpsc::channel(ITEMS_IN_FLIGHT_MAX);
-        runtime::spawn(run(raft, applied, queue));
+    pub(super) fn start<E: Engine>(raft: RaftHandle<E>, mut applied: watch::Receiver<u64>) -> Self {
+        let (sender, mut queue) = mpsc::channel(ITEMS_IN_FLIGHT_MAX);
+        runtime::spawn(async move {
+            while runtime::panicked("gather", run(&raft, &mut applied, &mut queue)).await {}
+        });
         Self(sender)
     }
 
@@ -76,9 +78,9 @@ struct SubmittedGroup {
 }
 
 async fn run<E: Engine>(
-    raft: RaftHandle<E>,
-    mut applied: watch::Receiver<u64>,
-    mut queue: mpsc::Receiver<QueuedWrite>,
+    raft: &RaftHandle<E>,
+    applied: &mut watch::Receiver<u64>,
+    queue: &mut mpsc::Receiver<QueuedWrite>,
 ) {
     let mut previous = None;
     let mut group = Vec::new();

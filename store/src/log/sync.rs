@@ -4,6 +4,7 @@
 //! callback gets `Ok`.
 
 use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -147,7 +148,12 @@ impl<E: Engine> Threads<E> {
     }
 
     fn spawn(&mut self, name: &str, body: impl FnOnce() + Send + 'static) -> Result<(), StoreError> {
-        let handle = std::thread::Builder::new().name(name.to_owned()).spawn(body);
+        let shared = Arc::clone(&self.shared);
+        let handle = std::thread::Builder::new().name(name.to_owned()).spawn(move || {
+            if catch_unwind(AssertUnwindSafe(body)).is_err() {
+                shared.worker.fail("a thread of the log panicked");
+            }
+        });
         self.handles.push(handle.map_err(StoreError::file(format!("starting thread {name}")))?);
         Ok(())
     }
@@ -160,8 +166,9 @@ impl<E: Engine> Drop for Threads<E> {
         let own = std::thread::current().id();
         for handle in self.handles.drain(..) {
             // A callback may drop the last clone of the log on one of these threads, and a thread cannot join itself.
-            if handle.thread().id() != own && handle.join().is_err() {
-                worker.fail("a thread of the log panicked");
+            if handle.thread().id() != own {
+                // The thread has reported a panic itself.
+                drop(handle.join());
             }
         }
         flush_once(&self.shared);
