@@ -18,7 +18,7 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
-use store::{Engine, Log, Machine, SnapshotHandle};
+use store::{Engine, Log, Machine};
 use tokio::sync::oneshot;
 
 use super::catch_up;
@@ -127,13 +127,16 @@ impl<E: Engine> Client<E> {
 
     /// Brings the peer up to the snapshot's index. If the log still has every entry that the peer lacks, sends those
     /// entries. Otherwise sends the snapshot.
-    async fn send_state(
-        &self,
-        vote: RaftVote,
-        handle: SnapshotHandle<E>,
-    ) -> Rpc<SnapshotResponse<TypeConfig>> {
+    async fn send_state(&self, vote: RaftVote, data: SnapshotData<E>) -> Rpc<SnapshotResponse<TypeConfig>> {
         let failed = |error| rpc_error(&error, RPCTypes::InstallSnapshot, &self.bulk);
         let unreachable = |why: String| failed(PeerError::Unreachable(why));
+        let handle = match data {
+            SnapshotData::Built(handle) => handle,
+            SnapshotData::Missing(why) => return Err(unreachable(why)),
+            SnapshotData::Received(_) => {
+                return Err(unreachable("the snapshot is not installed here".into()));
+            }
+        };
         self.bulk.fenced().map_err(failed)?;
         let link = &self.bulk.link;
         let meta = &handle.manifest().meta;
@@ -274,11 +277,7 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
             let error = std::io::Error::other("this node's state is quarantined; it sends no snapshots");
             return Err(StreamingError::Unreachable(Unreachable::new(&error)));
         }
-        let SnapshotData::Built(handle) = snapshot.snapshot else {
-            let error = std::io::Error::other("only a snapshot that was built here can be sent");
-            return Err(StreamingError::Unreachable(Unreachable::new(&error)));
-        };
-        match select(std::pin::pin!(self.send_state(vote, handle)), std::pin::pin!(cancel)).await {
+        match select(std::pin::pin!(self.send_state(vote, snapshot.snapshot)), std::pin::pin!(cancel)).await {
             Either::Left((Ok(response), _)) => Ok(response),
             Either::Left((Err(error), _)) => {
                 let peer = self.bulk.link.peer();

@@ -18,6 +18,8 @@ pub(crate) enum SnapshotData<E: Engine> {
     Built(SnapshotHandle<E>),
     /// Received and verified, to be installed.
     Received(Box<VerifiedSnapshot<E>>),
+    /// Stands for a snapshot that could not be built. openraft would stop the node if it got none.
+    Missing(String),
 }
 
 pub(crate) type Snapshot<E> = openraft::type_config::alias::SnapshotOf<TypeConfig, SnapshotData<E>>;
@@ -73,14 +75,22 @@ pub(crate) async fn copy<E: Engine>(
     copied.await?.map_err(io::Error::other)
 }
 
-/// Builds snapshots on the blocking pool.
-pub(crate) struct Builder<E: Engine>(pub(crate) Machine<E>);
+/// Hands a snapshot to openraft, which stops the node if that fails.
+pub(crate) enum Builder<E: Engine> {
+    /// Returns a snapshot that `housekeeping` has built.
+    Built(SnapshotHandle<E>),
+    /// Builds one on the blocking pool.
+    Building(Machine<E>),
+}
 
 impl<E: Engine> RaftSnapshotBuilder<TypeConfig> for Builder<E> {
     type SnapshotData = SnapshotData<E>;
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot<E>> {
-        let machine = self.0.clone();
+        let machine = match self {
+            Self::Built(handle) => return built(handle.clone()),
+            Self::Building(machine) => machine.clone(),
+        };
         let handle =
             TypeConfig::spawn_blocking(move || machine.build_snapshot()).await?.map_err(io::Error::other)?;
         built(handle)

@@ -55,7 +55,14 @@ impl<E: Engine> RaftStateMachine<TypeConfig> for StateMachine<E> {
     }
 
     async fn get_snapshot_builder(&mut self) -> Builder<E> {
-        Builder(self.worker.machine().clone())
+        Builder::Building(self.worker.machine().clone())
+    }
+
+    async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Builder<E>> {
+        if force {
+            return Some(self.get_snapshot_builder().await);
+        }
+        self.worker.machine().current_snapshot().map(Builder::Built)
     }
 
     async fn install_snapshot(&mut self, _meta: &RaftSnapshotMeta, data: SnapshotData<E>) -> io::Result<()> {
@@ -65,6 +72,7 @@ impl<E: Engine> RaftStateMachine<TypeConfig> for StateMachine<E> {
             SnapshotData::Built(handle) => {
                 self.worker.install(copy(self.worker.machine().clone(), handle).await?).await
             }
+            SnapshotData::Missing(why) => Err(io::Error::other(why)),
         }
     }
 
@@ -76,7 +84,13 @@ impl<E: Engine> RaftStateMachine<TypeConfig> for StateMachine<E> {
         // The snapshot must cover all purged entries. Otherwise a follower could not continue from the log, and at
         // startup openraft would try to purge an entry that is already gone. Build a new snapshot if none covers them.
         // That can happen after a damaged snapshot is removed.
-        let whole = TypeConfig::spawn_blocking(move || machine.snapshot_through(purged)).await?;
-        built(whole.map_err(io::Error::other)?).map(Some)
+        match TypeConfig::spawn_blocking(move || machine.snapshot_through(purged)).await? {
+            Ok(whole) => built(whole).map(Some),
+            Err(error) => {
+                let (_, last_membership) = self.applied_state().await?;
+                let meta = RaftSnapshotMeta { last_log_id: Some(raft_log_id(purged)), last_membership };
+                Ok(Some(Snapshot { meta, snapshot: SnapshotData::Missing(error.to_string()) }))
+            }
+        }
     }
 }

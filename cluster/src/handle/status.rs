@@ -28,6 +28,11 @@ impl<E: Engine> Cluster<E> {
         self.features().skew.clock_deviation_ms()
     }
 
+    /// Whether the last attempt to build a snapshot failed. The log grows until one succeeds.
+    pub fn is_snapshot_failing(&self) -> bool {
+        self.features().housekeeping.is_snapshot_failing()
+    }
+
     pub fn disk_pressure(&self) -> DiskLevel {
         self.features().disk.pressure()
     }

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use futures_util::future::select;
 use openraft::type_config::TypeConfigExt as _;
+use parking_lot::Mutex;
 use store::{Engine, SEGMENTS_LEVEL};
 use tally::query::StateQueries as _;
 
@@ -34,6 +35,8 @@ const FLUSH_INTERVAL: Duration = Duration::from_secs(10);
 const ROUND: Duration = Duration::from_secs(1);
 const NOTES_PER_ROUND: u32 = 20;
 const SNAPSHOT_DEADLINE: Duration = Duration::from_mins(10);
+/// Pause after a snapshot could not be built. An attempt can read the whole state before it fails.
+const SNAPSHOT_RETRY: Duration = Duration::from_secs(30);
 
 /// Decides when to flush, snapshot and purge.
 pub(crate) struct Housekeeping<E: Engine> {
@@ -44,6 +47,8 @@ pub(crate) struct Housekeeping<E: Engine> {
     applied_bytes: Arc<AtomicU64>,
     /// The value of `applied_bytes` at the last snapshot.
     snapshot_bytes: AtomicU64,
+    /// When the last attempt to build a snapshot failed. `None` if it succeeded.
+    snapshot_failed_at: Mutex<Option<Instant>>,
 }
 
 impl<E: Engine> Housekeeping<E> {
@@ -53,7 +58,14 @@ impl<E: Engine> Housekeeping<E> {
         transfers: Arc<Transfers>,
         applied_bytes: Arc<AtomicU64>,
     ) -> Self {
-        Self { raft, node, transfers, applied_bytes, snapshot_bytes: AtomicU64::new(0) }
+        Self {
+            raft,
+            node,
+            transfers,
+            applied_bytes,
+            snapshot_bytes: AtomicU64::new(0),
+            snapshot_failed_at: Mutex::default(),
+        }
     }
 
     pub(crate) async fn run(&self) {
@@ -158,13 +170,16 @@ impl<E: Engine> Housekeeping<E> {
         let due = entries >= FLUSH_ENTRIES
             || machine.bytes_since_flush() >= FLUSH_BYTES
             || (entries > 0 && runtime::since(*flushed_at) >= FLUSH_INTERVAL);
-        if !due {
-            return;
+        if due {
+            self.flush().await;
+            *flushed_at = runtime::now();
         }
-        let machine = machine.clone();
-        let flushed = TypeConfig::spawn_blocking(move || machine.flush()).await;
-        *flushed_at = runtime::now();
-        if let Ok(Err(error)) = flushed {
+    }
+
+    /// Flushes the state. Stops this node if that fails, or if an earlier flush has failed.
+    async fn flush(&self) {
+        let machine = self.node.machine().clone();
+        if let Ok(Err(error)) = TypeConfig::spawn_blocking(move || machine.flush()).await {
             tracing::error!(%error, "the state could not be flushed");
             self.node.set_failed_flush(format!("{error}; check the disk before starting this node again"));
         }
@@ -176,19 +191,36 @@ impl<E: Engine> Housekeeping<E> {
         let entries = self.node.applied_index().saturating_sub(snapshot.unwrap_or_default());
         let all = self.applied_bytes.load(Ordering::Relaxed);
         let bytes = all.saturating_sub(self.snapshot_bytes.load(Ordering::Relaxed));
-        if (entries >= retention.entries_max || bytes >= retention.bytes_max)
+        let may_try = self.snapshot_failed_at.lock().is_none_or(|at| runtime::since(at) >= SNAPSHOT_RETRY);
+        let is_due = entries >= retention.entries_max || bytes >= retention.bytes_max;
+        if may_try
+            && (is_due || self.is_snapshot_failing())
             && let Err(error) = self.snapshot().await
         {
             tracing::warn!(%error, "a snapshot could not be built; the log grows until one can");
-            return;
         }
         self.purge(retention, marks.surplus_through(all)).await;
+    }
+
+    /// Whether the last attempt to build a snapshot failed.
+    pub(crate) fn is_snapshot_failing(&self) -> bool {
+        self.snapshot_failed_at.lock().is_some()
     }
 
     /// Builds a snapshot of the current state and returns its index.
     pub(crate) async fn snapshot(&self) -> Result<u64, OperateError> {
         let target = self.node.applied_index();
         let bytes = self.applied_bytes.load(Ordering::Relaxed);
+        // openraft stops the node if a build of its own fails, so it gets only finished snapshots.
+        let machine = self.node.machine().clone();
+        let building = TypeConfig::spawn_blocking(move || machine.build_snapshot().map(drop));
+        let built = building.await.map_err(OperateError::failed)?;
+        *self.snapshot_failed_at.lock() = built.is_err().then(runtime::now);
+        if let Err(error) = built {
+            // The cause may be a failed flush, which must end the node.
+            self.flush().await;
+            return Err(OperateError::failed(error));
+        }
         let reached = |id: Option<RaftLogId>| id.is_some_and(|id| id.index >= target);
         let metrics = loop {
             let before = self.node.metrics().snapshot;
@@ -197,8 +229,7 @@ impl<E: Engine> Housekeeping<E> {
             let metrics = self.raft.wait(Some(SNAPSHOT_DEADLINE)).metrics(ended, "snapshot built").await;
             let metrics = metrics
                 .map_err(|_| OperateError::failed("the snapshot was not built; see the node's log"))?;
-            // Raft builds one snapshot at a time, so this snapshot may come from a build that was already running. If
-            // it does not reach `target`, trigger another.
+            // Raft ignores a trigger while it handles an earlier one, whose snapshot may not reach `target`.
             if reached(metrics.snapshot) {
                 break metrics;
             }

@@ -143,3 +143,24 @@ async fn log_is_never_purged_beyond_persisted_state() {
     let purged = node.status().purged;
     assert!(purged <= persisted.min(index), "purged {purged}, persisted {persisted}, snapshot {index}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn node_keeps_working_while_no_snapshot_can_be_built() {
+    let directory = tempfile::tempdir().unwrap();
+    let world = World::on([(1, store::RocksDisk::new(directory.path()))].into()).await;
+    let node = world.node(1);
+    write(&node, world.item()).await;
+    // A file in the place of the directory fails every build, as a full disk does.
+    let snapshots = directory.path().join("snapshots");
+    std::fs::remove_dir_all(&snapshots).ok();
+    std::fs::File::create(&snapshots).unwrap();
+    node.snapshot().await.unwrap_err();
+    assert!(node.is_snapshot_failing());
+    write(&node, world.item()).await;
+    assert_eq!(node.failure(), None);
+
+    std::fs::remove_file(&snapshots).unwrap();
+    let index = node.snapshot().await.unwrap();
+    assert_eq!(node.status().snapshot, Some(index));
+    assert!(!node.is_snapshot_failing());
+}
