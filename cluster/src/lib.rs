@@ -48,6 +48,7 @@ pub mod simulation;
 mod skew;
 mod space;
 mod status;
+mod steady;
 mod sweeper;
 #[cfg(test)]
 mod tests;

@@ -20,6 +20,7 @@ use crate::local::LocalNode;
 use crate::runtime;
 use crate::skew::ClockSkew;
 use crate::space::DiskLevel;
+use crate::steady::STEP_MS_MAX;
 
 const DISK_INTERVAL: Duration = Duration::from_secs(1);
 /// A leader transfers leadership when this many consecutive checks find the write buffer full and no entry applied.
@@ -82,6 +83,7 @@ impl<E: Engine> Monitor<E> {
             if runtime::since(checked_at) >= greeting::INTERVAL {
                 checked_at = runtime::now();
                 self.check_clock(&skew).await;
+                self.log_clock_faults();
             }
             greetings.wait_next_round(had_peers).await;
         }

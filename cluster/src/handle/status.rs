@@ -23,9 +23,19 @@ use crate::types::{matched, named_members, voters};
 
 impl<E: Engine> Cluster<E> {
     /// This node's clock minus the median of the voters' clocks, in milliseconds. For each peer, uses the smallest
-    /// clock offset that the measurement error allows.
+    /// clock offset that the measurement error allows. Includes [`Self::clock_step_ms`].
     pub fn clock_deviation_ms(&self) -> Option<i64> {
-        self.features().skew.clock_deviation_ms()
+        Some(self.features().skew.clock_deviation_ms()?.saturating_add(self.clock_step_ms()))
+    }
+
+    /// The step of the wall clock that this node does not follow, in milliseconds; 0 for none.
+    pub fn clock_step_ms(&self) -> i64 {
+        self.features().node.clock_step_ms()
+    }
+
+    /// How far log time is ahead of this node's time, in milliseconds; 0 if it is not.
+    pub fn log_time_ahead_ms(&self) -> u64 {
+        self.features().node.log_time_ahead_ms()
     }
 
     /// Whether the last attempt to build a snapshot failed. The log grows until one succeeds.

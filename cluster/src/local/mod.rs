@@ -24,6 +24,7 @@ use crate::reminders::Reminders;
 use crate::rpc::peers::Peers;
 use crate::runtime;
 use crate::settings::Settings;
+use crate::steady::SteadyClock;
 use crate::types::{RaftMetrics, TypeConfig, named_members};
 
 /// The parts of this node that all components share.
@@ -37,6 +38,7 @@ pub(crate) struct LocalNode<E: Engine> {
     server_metrics: WatchReceiverOf<TypeConfig, RaftServerMetrics<TypeConfig>>,
     reminders: Reminders<(NodeId, &'static str)>,
     lifecycle: Lifecycle,
+    clock: SteadyClock,
 }
 
 impl<E: Engine> LocalNode<E> {
@@ -50,6 +52,7 @@ impl<E: Engine> LocalNode<E> {
     ) -> Self {
         Self {
             server_metrics: raft.server_metrics(),
+            clock: SteadyClock::new(Arc::clone(&settings.clock)),
             settings,
             raft,
             log,
@@ -78,8 +81,24 @@ impl<E: Engine> LocalNode<E> {
         &self.settings
     }
 
+    /// The wall clock's time, without [large steps](crate::steady).
     pub(crate) fn now(&self) -> LogTime {
-        self.settings.clock.now()
+        self.clock.read(|| self.log_time()).0
+    }
+
+    /// The step of the wall clock that this node does not follow, in milliseconds; 0 for none.
+    pub(crate) fn clock_step_ms(&self) -> i64 {
+        self.clock.read(|| self.log_time()).1
+    }
+
+    /// How far log time is ahead of this node's time, in milliseconds; 0 if it is not.
+    pub(crate) fn log_time_ahead_ms(&self) -> u64 {
+        self.log_time().0.saturating_sub(self.now().0)
+    }
+
+    /// 0 before the cluster is founded, or if the state is unreadable.
+    fn log_time(&self) -> LogTime {
+        tally::query::StateQueries::ledger(&self.view()).map_or(LogTime(0), |ledger| ledger.log_time)
     }
 
     /// Returns the newest view of the local state, without waiting.

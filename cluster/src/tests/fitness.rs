@@ -9,7 +9,8 @@ use tally::command::Principal;
 use tally::ids::{LogTime, NodeId};
 use tally::query::StateQueries as _;
 
-use super::harness::{LEVEL_NEWEST, World, assert_refused, member, settings, until, write};
+use super::harness::{LEVEL_NEWEST, TIMEOUT, World, assert_refused, member, settings, until, write};
+use crate::fitness::Obstacle;
 use crate::{Clock, Cluster, Settings, SystemClock};
 
 #[derive(Default)]
@@ -51,7 +52,7 @@ async fn leader_with_wrong_clock_stops_leading_until_corrected() {
 
     clock.0.store(0, Ordering::Relaxed);
     until("its clock is right again", || !world.node(other).features().skew.clock_is_wrong(NodeId(id))).await;
-    until("it may lead again", || !node.features().fitness.has(crate::fitness::Obstacle::Clock)).await;
+    until("it may lead again", || !node.features().fitness.has(Obstacle::Clock)).await;
     until("the leader knows", || {
         world.node(other).features().transfer.eligibility().unfit(NodeId(id)).is_none()
     })
@@ -61,19 +62,57 @@ async fn leader_with_wrong_clock_stops_leading_until_corrected() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn log_time_ignores_leader_clock_jump() {
-    const HOURS_7_MS: u64 = 7 * 60 * 60 * 1000;
     let world = World::of(3).await;
     let (_, node, clock) = leader_with_skewed_clock(&world).await;
     until("clocks are known", || node.features().skew.knows_majority_time()).await;
     // Kill a follower. With only two clocks left, the leader cannot tell which of them is wrong.
     world.kill(world.follower().await).await;
-    clock.0.store(HOURS_7_MS, Ordering::Relaxed);
+    // A node follows a step of this size, so only the other clock can hold log time back.
+    clock.0.store(crate::steady::STEP_MS_MAX / 2, Ordering::Relaxed);
     for _ in 0..20 {
         write(&node, world.item()).await;
     }
     let log_ms = node.view().ledger().unwrap().log_time.0;
     let now_ms = SystemClock.now().0;
     assert!(log_ms < now_ms + 60_000, "log time {log_ms}, clock {now_ms}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn step_of_all_clocks_is_followed_only_after_a_majority_restarts() {
+    const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+    let world = World::of(3).await;
+    let clock = Arc::new(SkewedClock::default());
+    let restart = async |id| {
+        world.kill(id).await;
+        let node = world.start(Settings { clock: clock.clone(), ..settings(id) }).await;
+        node.wait_ready(TIMEOUT).await.unwrap();
+        until("clocks are known", || node.clock_deviation_ms().is_some()).await;
+    };
+    for id in 1..=3 {
+        restart(id).await;
+    }
+    let log_time_after_writes = async || {
+        for _ in 0..5 {
+            write(&world.node(3), world.item()).await;
+        }
+        world.all_applied().await;
+        world.node(3).view().ledger().unwrap().log_time.0
+    };
+
+    clock.0.store(DAY_MS, Ordering::Relaxed);
+    for node in world.all() {
+        node.features().greetings.poll_peers().await;
+        assert!(node.clock_step_ms() > 86_000_000, "{}", node.clock_step_ms());
+    }
+    assert!(log_time_after_writes().await <= SystemClock.now().0 + 60_000);
+
+    restart(1).await;
+    until("it is known to be wrong", || world.node(1).features().fitness.has(Obstacle::Clock)).await;
+    assert!(log_time_after_writes().await <= SystemClock.now().0 + 60_000);
+
+    restart(2).await;
+    until("the third node follows too", || world.node(3).clock_step_ms() == 0).await;
+    assert!(log_time_after_writes().await > SystemClock.now().0 + DAY_MS / 2);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
