@@ -17,6 +17,12 @@ impl LogId {
     pub const fn next_index(self) -> u64 {
         self.index.saturating_add(1)
     }
+
+    /// Whether no log can hold both entries. Within one log, terms never decrease.
+    pub const fn contradicts(self, other: Self) -> bool {
+        (self.index <= other.index && self.term > other.term)
+            || (self.index >= other.index && self.term < other.term)
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]

@@ -100,6 +100,11 @@ pub enum StoreError {
         "the log is broken at index {index}: {detail}; remove the node from the cluster, delete its data, and let it join again under a new number"
     )]
     LogBroken { index: u64, detail: &'static str },
+    /// The other nodes hold a history without an entry that this node has committed.
+    #[error(
+        "this node has committed entry {index}, but {evidence}: other nodes have lost committed entries, probably because they were put back to an older copy; this node may hold the only copy of some forms: keep its data, stop all nodes, and follow docs/operating/rolled-back.md"
+    )]
+    HistoryDiffers { index: u64, evidence: &'static str },
     /// The tally rules failed to process a log entry. The cause is a bug, or rows that contradict each other.
     #[error("entry {index} cannot be applied: {source}")]
     Rules { index: u64, source: tally::DecideError },

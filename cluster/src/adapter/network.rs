@@ -207,6 +207,8 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
     ) -> Rpc<AppendResult<TypeConfig>> {
         let sent = AppendInfo::of(&request);
         let action = RPCTypes::AppendEntries;
+        // Repeat the notice in place of each heartbeat. The first one may be lost, and 0.4.0 forgets it at a restart.
+        self.control.notify_if_fenced();
         self.control.fenced().map_err(|error| rpc_error(&error, action, &self.control))?;
         let frame = wire::append::encode_request(&Append { request, pulse: self.control.pulse() });
         let beat = self.heartbeats.send();

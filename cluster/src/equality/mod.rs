@@ -217,7 +217,7 @@ impl<E: Engine> Equality<E> {
         }
         tracing::error!(
             reason,
-            "this node's state is wrong and is quarantined: remove the node and let it join again under a new number"
+            "this node's state is wrong and is quarantined: keep its data, and follow docs/operating/recover.md"
         );
         if let Err(error) = self.node.machine().set_quarantine(reason) {
             tracing::error!(%error, "the quarantine could not be saved; a restart lifts it");

@@ -181,9 +181,12 @@ fn myself(settings: &Settings) -> LocalIdentity {
     }
 }
 
-/// Checks that the log and the state both belong to this node and are consistent with each other.
+/// Checks that the log and the state both belong to this node, are not fenced, and are consistent with each other.
 fn check_data<E: Engine>(settings: &Settings, log: &Log<E>, machine: &Machine<E>) -> Result<(), StartError> {
     check_identity(settings, &log.identity(), &machine.identity())?;
+    if let Some(reason) = machine.fence() {
+        return Err(storage(reason));
+    }
     store::check_together(log, machine).map_err(storage)
 }
 

@@ -73,7 +73,9 @@ impl<E: Engine> Housekeeping<E> {
         while !self.node.is_stopping() {
             self.sample_for_one_round(&mut marks).await;
             let cloned = self.node.peers().runs().refused_by().is_some();
-            if cloned || self.node.machine().damage().is_some() || self.node.newer_epoch().is_some() {
+            let machine = self.node.machine();
+            let is_unusable = machine.damage().is_some() || machine.fence().is_some();
+            if cloned || is_unusable || self.node.newer_epoch().is_some() {
                 self.stop_after_failure().await;
                 return;
             }
@@ -119,7 +121,7 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
-    /// Stops this node because it is a clone of another node, a newer epoch has begun, or its data is damaged. One
+    /// Stops this node because it is a clone, a newer epoch has begun, or its data is fenced or damaged. One
     /// damaged block is reason enough, because the same fault may have hit other blocks that still read without error.
     async fn stop_after_failure(&self) {
         tracing::error!(why = self.node.failure(), "this node stops");

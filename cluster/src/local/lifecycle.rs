@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver as _;
-use store::Engine;
+use store::{Engine, StoreError};
 use tokio::sync::watch;
 
 use super::LocalNode;
@@ -20,8 +20,6 @@ const FAILURE_INTERVAL: Duration = Duration::from_millis(250);
 pub(super) struct Lifecycle {
     recovered: AtomicBool,
     stopping: AtomicBool,
-    /// The failure reason, set when a leader's message proves that this node has lost log entries.
-    lost_entries: OnceLock<String>,
     /// Set when a flush of the state or of a received snapshot failed.
     failed_flush: OnceLock<String>,
     /// Why Raft has stopped, once it has.
@@ -45,8 +43,8 @@ impl<E: Engine> LocalNode<E> {
 
     /// Returns the reason if this node has failed permanently.
     pub(crate) fn failure(&self) -> Option<String> {
-        if let Some(reason) = self.lifecycle.lost_entries.get().or(self.lifecycle.failed_flush.get()) {
-            return Some(reason.clone());
+        if let Some(reason) = self.machine.fence().or(self.lifecycle.failed_flush.get().map(String::as_str)) {
+            return Some(reason.to_owned());
         }
         if let Some(failure) = self.machine.failed_flush() {
             return Some(format!("{failure}; check the disk before starting this node again"));
@@ -127,8 +125,12 @@ impl<E: Engine> LocalNode<E> {
         self.lifecycle.failed_flush.get_or_init(|| reason);
     }
 
-    /// Marks this node as failed because it lost acknowledged entries. Returns `false` if it was already marked.
-    pub(crate) fn set_lost_entries(&self, reason: String) -> bool {
-        self.lifecycle.lost_entries.set(reason).is_ok()
+    /// Marks this node as failed if `error` is one after which it must not continue.
+    pub(crate) fn note_failure(&self, error: &StoreError) {
+        if matches!(error, StoreError::FlushFailed { .. }) {
+            self.set_failed_flush(error.to_string());
+        } else if matches!(error, StoreError::HistoryDiffers { .. }) {
+            self.machine.set_fence(&error.to_string());
+        }
     }
 }

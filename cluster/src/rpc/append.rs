@@ -82,7 +82,7 @@ impl Session {
                         denied = at.index,
                         "a peer lost entries that it had acknowledged; it is fenced and must rejoin"
                     );
-                    self.notify_fenced(index);
+                    self.notify_if_fenced();
                 }
                 self.fenced()
             }
@@ -90,13 +90,14 @@ impl Session {
         }
     }
 
-    /// Notifies the peer that it is fenced. The peer then checks its log, and stops if it lacks the entry at `index`.
-    fn notify_fenced(&self, index: u64) {
+    /// Notifies the peer if it is fenced. The peer then checks its log, and stops if it lacks the entry.
+    pub(crate) fn notify_if_fenced(&self) {
+        let Some(index) = self.fence.lost(self.link.peer()) else { return };
         let link = Arc::clone(&self.link);
         let deadline = self.deadline;
         runtime::spawn(async move {
             if let Err(error) = link.call(Route::Fenced, wire::query::FENCED.encode(&index), deadline).await {
-                tracing::warn!(%error, peer = link.peer().id.0, "a fenced peer could not be notified");
+                tracing::debug!(%error, peer = link.peer().id.0, "a fenced peer could not be notified");
             }
         });
     }

@@ -4,6 +4,7 @@
 
 pub(crate) mod dispatch;
 mod forward;
+mod history;
 pub(crate) mod raft;
 mod refusal;
 pub(crate) mod snapshot;

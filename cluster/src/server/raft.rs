@@ -11,6 +11,7 @@ use parking_lot::Mutex;
 use store::Engine;
 use tokio::sync::mpsc;
 
+use super::history;
 use super::refusal::Refusal;
 use crate::adapter::RaftHandle;
 use crate::disk::DiskMonitor;
@@ -63,7 +64,7 @@ impl<E: Engine> RaftHandlers<E> {
                 let frame = frames.next().await.ok().flatten()?;
                 let append = reader.admit(frame).await?;
                 *latest.lock() = append.pulse;
-                Some((without_later_commit(append.request), frames))
+                Some((append.request, frames))
             }
         });
         runtime::spawn(async move {
@@ -82,10 +83,10 @@ impl<E: Engine> RaftHandlers<E> {
 
     /// Decodes the next append of a stream. Returns `None` if the stream must be closed.
     async fn admit(&self, frame: Bytes) -> Option<Append> {
-        let append = match wire::append::decode_request(frame) {
+        let append = match self.read_append(frame) {
             Ok(append) => append,
-            Err(error) => {
-                tracing::warn!(%error, "closing a stream of entries that cannot be decoded");
+            Err(Refusal(_, error)) => {
+                tracing::warn!(error, "closing a stream of entries that this node refuses");
                 return None;
             }
         };
@@ -100,12 +101,23 @@ impl<E: Engine> RaftHandlers<E> {
         Some(append)
     }
 
+    /// Decodes an append or a heartbeat. Fences this node if the sender has another history.
+    fn read_append(&self, frame: Bytes) -> Result<Append, Refusal> {
+        let Append { request, pulse } = wire::append::decode_request(frame)?;
+        let request = without_later_commit(request);
+        if let Err(error) = history::check(&self.node, &request) {
+            self.node.note_failure(&error);
+        }
+        match self.node.machine().fence() {
+            Some(reason) => Err(Refusal::unavailable(reason)),
+            None => Ok(Append { request, pulse }),
+        }
+    }
+
     pub(super) async fn heartbeat(&self, frame: Bytes) -> Result<Bytes, Refusal> {
-        let append = wire::append::decode_request(frame)?;
+        let Append { request, pulse } = self.read_append(frame)?;
         self.contact.note();
-        let vote = append.request.vote;
-        let pulse = append.pulse;
-        let request = without_later_commit(append.request);
+        let vote = request.vote;
         let result = self.raft.append_entries(request).await.map_err(Refusal::unavailable)?;
         self.note_leader(&result, pulse);
         tracing::trace!(%vote, "heartbeat");
@@ -146,15 +158,14 @@ impl<E: Engine> RaftHandlers<E> {
     /// this node cannot be trusted and stops. Returns the last local index.
     pub(super) async fn fenced_by_leader(&self, index: u64) -> u64 {
         let last = self.node.log().state().last.map_or(0, |id| id.index);
-        if last < index {
-            let text = format!(
+        if last < index && self.node.machine().fence().is_none() {
+            self.node.machine().set_fence(&format!(
                 "entry {index} was acknowledged here and is lost, the log ends at {last}: this data must not be used \
-                 any more; move it away and rejoin under a new number"
-            );
+                 any more; move it away and rejoin under a new number. If a majority is affected, follow \
+                 docs/operating/rolled-back.md"
+            ));
             tracing::error!(index, last, "the leader reports that this node lost entries; this node stops");
-            if self.node.set_lost_entries(text)
-                && runtime::timeout(STOP_DEADLINE, self.raft.shutdown()).await.is_err()
-            {
+            if runtime::timeout(STOP_DEADLINE, self.raft.shutdown()).await.is_err() {
                 tracing::warn!("raft did not stop in time");
             }
         }

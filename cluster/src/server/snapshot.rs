@@ -214,11 +214,9 @@ impl<E: Engine> SnapshotReceiver<E> {
     }
 }
 
-/// Converts a store error into the refusal text for the sender, and stops this node if a flush failed. Call it on the
+/// Converts a store error into the refusal text for the sender, and stops this node if it must. Call it on the
 /// blocking thread: the async handler does not continue if the sender cancels its request.
 fn refusal<E: Engine>(node: &LocalNode<E>, error: &StoreError) -> String {
-    if matches!(error, StoreError::FlushFailed { .. }) {
-        node.set_failed_flush(error.to_string());
-    }
+    node.note_failure(error);
     error.to_string()
 }

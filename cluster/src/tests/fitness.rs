@@ -1,5 +1,4 @@
-//! Tests of nodes that must not lead or must be ignored, because their clock is wrong, their state is not flushed, or
-//! their log was rolled back.
+//! Tests of nodes that must not lead or must be ignored, because their clock is wrong or their state is not flushed.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -125,31 +124,6 @@ async fn drained_node_leads_when_no_other_can() {
     world.kill(leader).await;
     let next = world.leader_of_others(leader).await;
     write(&world.node(next), world.item()).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn peer_restored_from_old_copy_is_fenced_and_stops() {
-    let mut world = World::of(3).await;
-    world.agree().await;
-    let id = world.follower().await;
-    let old = world.disk(id).copy();
-    for _ in 0..50 {
-        write(&world.node(id), world.item()).await;
-    }
-    world.agree().await;
-    world.kill(id).await;
-    // An operator restored an old copy of the data: same id, same incarnation, fewer entries.
-    world.add_disk(id, old);
-    let node = world.start(settings(id)).await;
-    until("it ends", || node.failure().is_some_and(|why| why.contains("rejoin"))).await;
-    let leader = world.node(world.leader_of_others(id).await);
-    let lost = || {
-        let members = leader.status().members;
-        members.iter().find(|member| member.member.id.0 == id).and_then(|member| member.lost_index)
-    };
-    assert!(lost().is_some());
-    write(&leader, world.item()).await;
-    assert!(node.status().last_index < leader.status().last_index);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

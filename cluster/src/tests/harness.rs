@@ -22,7 +22,7 @@ use crate::rpc::peers::Peers;
 use crate::runtime;
 use crate::settings::{AttachmentRates, LogRetention, Settings};
 use crate::timers::Timers;
-use crate::{BoxedIo, Cluster, Dial, Member, OperateError, PeerIdentity, ProposeError, Purpose};
+use crate::{BoxedIo, Cluster, Dial, Member, OperateError, PeerIdentity, ProposeError, Purpose, StartError};
 
 pub(super) const CLUSTER: [u8; 16] = [0xc1; 16];
 pub(super) const TIMEOUT: Duration = Duration::from_mins(1);
@@ -245,6 +245,14 @@ impl<D: Disk> World<D> {
     }
 
     pub(super) async fn start_release(&self, settings: Settings, level_newest: u32) -> Cluster<D::Engine> {
+        self.try_start(settings, level_newest).await.unwrap()
+    }
+
+    pub(super) async fn try_start(
+        &self,
+        settings: Settings,
+        level_newest: u32,
+    ) -> Result<Cluster<D::Engine>, StartError> {
         let options = || options(level_newest, self.memory);
         let disk = &self.disks[&settings.node.0];
         self.wait_disk_released(settings.node.0).await;
@@ -255,9 +263,9 @@ impl<D: Disk> World<D> {
         let from = PeerIdentity { cluster: settings.cluster, node: settings.node, edge: settings.edge };
         let dial = Arc::new(Pipes { hub: Arc::clone(&self.hub), from });
         let id = settings.node;
-        let cluster = Cluster::start(settings, stores.0, stores.1, dial).await.unwrap();
+        let cluster = Cluster::start(settings, stores.0, stores.1, dial).await?;
         self.hub.running.lock().insert(id, cluster.clone());
-        cluster
+        Ok(cluster)
     }
 
     /// Outbound connections for a fake peer, which sends `myself` as its identity header and presents `certificate`.

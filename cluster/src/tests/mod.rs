@@ -13,6 +13,7 @@ mod harness;
 mod identity;
 mod levels;
 mod members;
+mod rolled_back;
 mod snapshots;
 mod space;
 #[expect(dead_code, reason = "shared with the tests of `store`, which use all of it")]

@@ -185,11 +185,14 @@ impl<E: Engine> Log<E> {
     }
 
     /// Removes all entries after `last_kept`, or every entry if it is `None`. `flushed` is called when the truncation
-    /// is on disk.
+    /// is on disk. Fails with `HistoryDiffers`, and removes nothing, if one of those entries is committed.
     pub fn truncate_after(&self, last_kept: Option<LogId>, flushed: FlushCallback) -> Result<(), StoreError> {
         let first_removed = last_kept.map_or(0, LogId::next_index);
         self.change(flushed, |ends| {
             if ends.state.last.is_some_and(|last| last.index >= first_removed) {
+                if let Some(LogId { index, .. }) = ends.committed.filter(|id| id.index >= first_removed) {
+                    return Err(StoreError::HistoryDiffers { index, evidence: "the leader removes it" });
+                }
                 self.write_to_database(ends, |batch| {
                     batch.delete_range(keys::entry(first_removed), keys::ENTRIES_END);
                 })?;

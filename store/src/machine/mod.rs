@@ -9,6 +9,7 @@ mod buffer;
 mod cache;
 mod derived;
 mod dirty;
+mod fence;
 mod filter;
 mod flush;
 mod hash;
@@ -26,7 +27,7 @@ mod view;
 
 use std::any::Any;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use bytes::Bytes;
@@ -103,6 +104,7 @@ struct Shared<E: Engine> {
     entries_since_flush: AtomicU64,
     bytes_since_flush: AtomicU64,
     quarantine: ArcSwapOption<String>,
+    fence: OnceLock<String>,
     snapshots: SnapshotDirectory<E>,
     attachment_files: AttachmentFiles<E::Disk>,
     /// The lock on the data directory, held until the last clone of the machine is dropped.

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use parking_lot::Mutex;
@@ -193,6 +193,7 @@ pub(crate) fn open<E: Engine>(
         entries_since_flush: AtomicU64::new(0),
         bytes_since_flush: AtomicU64::new(0),
         quarantine: ArcSwapOption::new(super::quarantine::read(disk)?.map(Arc::new)),
+        fence: super::fence::read(disk)?.map_or_else(OnceLock::new, OnceLock::from),
         snapshots,
         attachment_files,
         _lock: lock,

@@ -14,12 +14,16 @@ pub(crate) const FILE: &str = "QUARANTINE";
 /// The first line of the quarantine file. The reason for the quarantine follows it.
 const PREFIX: &str = "rakit quarantine 1\n";
 
-/// Reads the quarantine reason of a directory. A malformed file also means quarantine.
 pub(crate) fn read<D: Disk>(disk: &D) -> Result<Option<String>, StoreError> {
-    let text = disk.read(FILE).map_err(StoreError::file(format!("reading {FILE}")))?;
+    read_reason(disk, FILE, PREFIX)
+}
+
+/// Reads the text after `prefix` in a file, if the file exists. A malformed file counts too.
+pub(super) fn read_reason<D: Disk>(disk: &D, file: &str, prefix: &str) -> Result<Option<String>, StoreError> {
+    let text = disk.read(file).map_err(StoreError::file(format!("reading {file}")))?;
     Ok(text.map(|text| {
         let text = String::from_utf8_lossy(&text);
-        text.strip_prefix(PREFIX).unwrap_or(&text).trim().to_owned()
+        text.strip_prefix(prefix).unwrap_or(&text).trim().to_owned()
     }))
 }
 

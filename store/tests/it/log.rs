@@ -99,7 +99,12 @@ impl Model {
                 let kept = kept.and_then(|index| self.entries.get(&index)).map(|entry| entry.id);
                 let kept = kept.or(self.purged);
                 let (callback, result) = flushed();
-                log.truncate_after(kept, callback).unwrap();
+                let truncated = log.truncate_after(kept, callback);
+                if kept != self.last && self.committed.map(|id| id.index) > kept.map(|id| id.index) {
+                    assert!(matches!(truncated, Err(StoreError::HistoryDiffers { .. })), "{truncated:?}");
+                    return;
+                }
+                truncated.unwrap();
                 wait(&result);
                 self.entries.retain(|index, _| kept.is_some_and(|kept| *index <= kept.index));
                 self.last = kept;

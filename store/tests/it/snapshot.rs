@@ -3,7 +3,10 @@
 use store::engine::Disk;
 use store::{Identity, Machine, Manifest, MemoryDisk, Options, RocksDisk, StoreError, create_on, open_on};
 
+use tally::command::{Command, Principal, Proposal};
+use tally::log::{LOG_LEVEL, LogCommand};
 use tally::query::StateQueries as _;
+use tally::sample::{item, proposal};
 
 use crate::fixture::{IDENTITY, apply, founded, founding, memory, ppwp, reports, rocks, station, transfer};
 
@@ -204,4 +207,33 @@ fn newest_snapshot_is_reused_if_it_includes_the_requested_entry() {
     let last = machine.applied().id.unwrap();
     assert_eq!(machine.snapshot_through(last).unwrap().manifest().meta.applied, Some(last));
     assert_eq!(machine.current_snapshot().unwrap().manifest().meta.applied, Some(last));
+}
+
+#[test]
+fn snapshot_without_a_form_of_this_node_is_refused() {
+    let keeping_a_log = |reports: &[Proposal]| {
+        let machine = create_on(&MemoryDisk::new(), &OTHER, Options::default()).unwrap().1;
+        let raises = (2..=LOG_LEVEL).map(|level| item(Command::RaiseLevel { level })).collect();
+        let extend = vec![item(Command::Log(LogCommand::Extend))];
+        apply(&machine, 1, &founding());
+        apply(
+            &machine,
+            5,
+            &[proposal(Principal::Operator, 5, raises), proposal(Principal::System, 6, extend)],
+        );
+        apply(&machine, 7, reports);
+        machine
+    };
+    let receive = |own: &[Proposal], leaders: &[Proposal]| {
+        let built = keeping_a_log(leaders).build_snapshot().unwrap();
+        let mut receiving = keeping_a_log(own).receive_snapshot(wire(built.manifest())).unwrap();
+        transfer(&built, &mut receiving).unwrap();
+        receiving.finish().map(drop)
+    };
+    let all = reports(6);
+    receive(&all[..2], &all).unwrap();
+    receive(&all, &all[..2]).unwrap();
+    let without_second = [&all[..1], &all[2..]].concat();
+    let refused = receive(&all[..2], &without_second);
+    assert!(matches!(refused, Err(StoreError::HistoryDiffers { index: 8, .. })), "{refused:?}");
 }

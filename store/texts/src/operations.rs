@@ -141,8 +141,8 @@ catalog! {
     node_receiving_state(bytes): "simpul ini sedang menerima keadaan pertamanya, sudah {bytes} bita",
         "this node is receiving its first state, {bytes} bytes so far";
     node_quarantined(reason):
-        "keadaan simpul ini dikarantina: {reason}; keluarkan simpulnya dan gabungkan dengan nomor baru",
-        "this node's state is quarantined: {reason}; remove the node and let it join under a new number";
+        "keadaan simpul ini dikarantina: {reason}; simpan datanya, lalu ikuti docs/operating/recover.md",
+        "this node's state is quarantined: {reason}; keep its data, and follow docs/operating/recover.md";
     node_without_pages(): "halaman utama belum dibuat", "the top pages are not rendered yet";
     node_is_edge(): "simpul tepi ini hanya membaca; arahkan petugas ke pemilik suara",
         "this node is an edge and only reads; send officers to a voter";

@@ -5,6 +5,7 @@
 //! leaves the old state or the new one.
 
 mod build;
+mod history;
 mod install;
 mod receive;
 

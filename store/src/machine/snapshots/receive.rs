@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use tally::units;
 
-use super::{STAGING, describe};
+use super::{STAGING, describe, history};
 use crate::directory::SNAPSHOTS;
 use crate::engine::{Batch, Disk, Engine, OpenMode, Purpose};
 use crate::error::StoreError;
@@ -196,7 +196,7 @@ impl<E: Engine> IncomingSnapshot<E> {
         if recompute(&engine)? != kept {
             return refused("its rows do not have the hash it states");
         }
-        Ok(())
+        found.applied.map_or(Ok(()), |last| history::check(&self.machine.view(), &engine, last))
     }
 
     /// Keeps an unchanged copy of the snapshot, which this node can send to its peers.

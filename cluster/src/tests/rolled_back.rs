@@ -1,0 +1,100 @@
+//! Nodes that were put back to an older copy of their data.
+
+use store::engine::Disk as _;
+use store::{LogEntry, MemoryDisk};
+
+use super::harness::{LEVEL_NEWEST, World, settings, until, write};
+
+/// Restarts a node that must refuse to start, and returns its reason.
+async fn refusal_after_restart(world: &World<MemoryDisk>, id: u64) -> String {
+    world.kill(id).await;
+    world.try_start(settings(id), LEVEL_NEWEST).await.map(drop).unwrap_err().to_string()
+}
+
+/// Copies the data of two nodes, and commits ten entries. Then stops all nodes, and starts the two on their copies.
+/// Returns the third node's id and its committed entries. With `elect`, the third node wins a term after the copy.
+async fn roll_back_majority(world: &mut World<MemoryDisk>, elect: bool) -> (u64, Vec<LogEntry>) {
+    world.agree().await;
+    let intact = world.follower().await;
+    let copies: Vec<_> = (1..=3).filter(|id| *id != intact).map(|id| (id, world.disk(id).copy())).collect();
+    let node = world.node(intact);
+    if elect {
+        node.transfer(Some(node.settings().node)).await.unwrap();
+    }
+    for _ in 0..10 {
+        write(&node, world.item()).await;
+    }
+    world.agree().await;
+    let committed = node.log().read(0, node.applied_index() + 1, usize::MAX).unwrap();
+    drop(node);
+    for id in 1..=3 {
+        world.kill(id).await;
+    }
+    for (id, copy) in copies {
+        world.add_disk(id, copy);
+        world.start(settings(id)).await;
+    }
+    (intact, committed)
+}
+
+async fn assert_stops_with_its_log(world: &World<MemoryDisk>, intact: u64, committed: &[LogEntry]) {
+    let node = world.start(settings(intact)).await;
+    until("it ends", || node.failure().is_some()).await;
+    assert!(node.failure().unwrap().contains("keep its data"), "{:?}", node.failure());
+    assert_eq!(node.log().read(0, u64::MAX, usize::MAX).unwrap()[..committed.len()], *committed);
+    drop(node);
+    assert!(refusal_after_restart(world, intact).await.contains("rolled-back.md"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn intact_node_stops_and_keeps_its_log_when_the_majority_was_rolled_back() {
+    // The majority's log is shorter or longer than that of the intact node.
+    for writes in [1, 30] {
+        let mut world = World::of(3).await;
+        let (intact, committed) = roll_back_majority(&mut world, false).await;
+        let leader = world.node(world.leader().await);
+        for _ in 0..writes {
+            write(&leader, world.item()).await;
+        }
+        assert_stops_with_its_log(&world, intact, &committed).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn intact_node_stops_when_the_majority_elects_again_in_its_term() {
+    let mut world = World::of(3).await;
+    let (intact, committed) = roll_back_majority(&mut world, true).await;
+    let leader = world.node(world.leader().await);
+    write(&leader, world.item()).await;
+    assert_stops_with_its_log(&world, intact, &committed).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn peer_restored_from_old_copy_is_fenced_and_stops() {
+    let mut world = World::of(3).await;
+    world.agree().await;
+    let id = world.follower().await;
+    let old = world.disk(id).copy();
+    for _ in 0..50 {
+        write(&world.node(id), world.item()).await;
+    }
+    world.agree().await;
+    world.kill(id).await;
+    // An operator restored an old copy of the data: same id, same incarnation, fewer entries.
+    world.add_disk(id, old);
+    let node = world.start(settings(id)).await;
+    until("it ends", || node.failure().is_some_and(|why| why.contains("rejoin"))).await;
+    let leader = world.node(world.leader_of_others(id).await);
+    let lost = || {
+        let members = leader.status().members;
+        members.iter().find(|member| member.member.id.0 == id).and_then(|member| member.lost_index)
+    };
+    assert!(lost().is_some());
+    write(&leader, world.item()).await;
+    assert!(node.status().last_index < leader.status().last_index);
+
+    drop(node);
+    assert!(refusal_after_restart(&world, id).await.contains("is lost"));
+    let file = world.disk(id).read("FENCED").unwrap().unwrap();
+    assert!(file.starts_with(b"rakit fenced 1\nentry "), "{file:?}");
+}

@@ -1,0 +1,35 @@
+//! Fences a data directory whose history differs from that of the other nodes.
+//!
+//! Invariant: a fence is permanent. The node's peers may not be able to prove the difference a second time, and a
+//! service manager may restart the node at once.
+
+use super::quarantine::read_reason;
+use crate::engine::{Disk, Engine};
+use crate::error::StoreError;
+use crate::machine::Machine;
+
+const FILE: &str = "FENCED";
+/// The first line of the file. The reason follows it.
+const PREFIX: &str = "rakit fenced 1\n";
+
+pub(super) fn read<D: Disk>(disk: &D) -> Result<Option<String>, StoreError> {
+    read_reason(disk, FILE, PREFIX)
+}
+
+impl<E: Engine> Machine<E> {
+    /// The reason why this data must not take part in its cluster, if any. Recovery can still read it.
+    pub fn fence(&self) -> Option<&str> {
+        self.shared.fence.get().map(String::as_str)
+    }
+
+    /// Fences the data, durably. The first reason is kept.
+    pub fn set_fence(&self, reason: &str) {
+        // The file comes first, because the process ends as soon as the reason is visible.
+        self.shared.fence.get_or_init(|| {
+            if let Err(error) = self.disk().write_whole(FILE, format!("{PREFIX}{reason}\n").as_bytes()) {
+                tracing::error!(%error, "the file {FILE} could not be written; do not start this node again");
+            }
+            reason.to_owned()
+        });
+    }
+}
