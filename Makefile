@@ -182,6 +182,7 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 	$(call noticed,$(bin)/rakit-chaos live interruptions --seconds 10 --no-latency-limits --fault 'roll-out interrupted' --inject forgotten-round)
 	$(call noticed,$(bin)/rakit-chaos live side-by-side --seconds 10 --no-latency-limits --other $(other) --inject other-state)
 	$(bin)/rakit-chaos sim --sweep 200
+	$(bin)/rakit-chaos sim --sweep 200 --rollback --seconds 20
 	$(bin)/rakit-chaos sim --sweep 50 --twice --seconds 20
 	$(bin)/rakit-chaos sim --injected-bugs --seconds 40
 

@@ -51,3 +51,12 @@ async fn checkers_catch_injected_bugs() {
         assert!(ended.stdout.contains(&format!("VIOLATION: {checker}")), "{bug}: {ended:?}");
     }
 }
+
+#[tokio::test]
+async fn intact_nodes_keep_their_writes_when_disks_are_put_back() {
+    let ended = sim(&["--rollback", "--sweep", "8", "--seconds", "20", "--json"]).await.expect_code(0);
+    let total: Value = serde_json::from_str(&ended.stdout).unwrap();
+    for number in ["kept-writes", "fenced-intact", "healthy"] {
+        assert!(total["numbers"][number].as_u64().unwrap() > 0, "{total}");
+    }
+}

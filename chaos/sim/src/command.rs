@@ -42,6 +42,9 @@ pub struct Arguments {
     /// Run each seed of the sweep twice; both runs must be identical.
     #[arg(long, requires = "sweep")]
     twice: bool,
+    /// Put one node or a majority back to an older copy of their disks, and check what must hold even then.
+    #[arg(long, conflicts_with_all = ["bug", "injected_bugs"])]
+    rollback: bool,
     /// Number of parallel processes.
     #[arg(long, default_value_t = 2)]
     jobs: usize,
@@ -71,7 +74,7 @@ pub fn execute(arguments: &Arguments, print: &mut dyn FnMut(&str), warn: &mut dy
             return USAGE;
         }
     }
-    let child = Child { seconds: arguments.seconds, bug: arguments.bug };
+    let child = Child { seconds: arguments.seconds, bug: arguments.bug, rollback: arguments.rollback };
     if arguments.injected_bugs {
         return injected_bugs(arguments, print);
     }
@@ -83,6 +86,7 @@ pub fn execute(arguments: &Arguments, print: &mut dyn FnMut(&str), warn: &mut dy
         return total.code();
     }
     let plan = Plan::of(arguments.seed, arguments.seconds);
+    let plan = if arguments.rollback { plan.with_rollback() } else { plan };
     if arguments.shrink {
         let left_out = shrink(&child, &plan, arguments.without.clone(), print);
         let kept = plan.steps.iter().enumerate().filter(|(number, _)| !left_out.contains(number));
@@ -151,7 +155,7 @@ fn injected_bugs(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> u8 {
         if arguments.bug.is_some_and(|wanted| wanted != bug) {
             continue;
         }
-        let child = Child { seconds: arguments.seconds, bug: Some(bug) };
+        let child = Child { seconds: arguments.seconds, bug: Some(bug), rollback: false };
         let first = arguments.seed;
         let noticed = child.first_detected(first, BUG_SEEDS_MAX, arguments.jobs);
         if let Some((seed, checkers)) = noticed {

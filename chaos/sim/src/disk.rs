@@ -59,6 +59,11 @@ impl DiskState {
         self.content.lock().clone()
     }
 
+    /// Puts another disk in this one's place.
+    pub(super) fn replace(&self, content: MemoryDisk) {
+        *self.content.lock() = content;
+    }
+
     /// Simulates a crash of the process: keeps a random part of the unflushed writes and drops the rest.
     pub(super) fn settle(&self) {
         let mut content = self.content.lock();

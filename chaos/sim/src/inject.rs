@@ -15,10 +15,10 @@ use super::moment::{now_ms, sleep_ms, until_ms};
 use super::nemesis::{Fault, FaultTarget, Plan, Step};
 use super::node::{Site, member};
 use super::operator::{OPERATOR_MS, asked, target};
-use super::releases;
 use super::trace::Kind;
 use super::workload::retry;
 use super::world::World;
+use super::{releases, rollback};
 
 type Ways = BTreeSet<(u64, u64)>;
 
@@ -96,6 +96,9 @@ async fn inject(world: &Arc<World>, fault: Fault, rng: Rng, operator: &tokio::sy
             releases::roll_out(world).await;
         }
         Fault::GoBack(who, during_ms) => releases::go_back(world, who, during_ms).await,
+        Fault::RollBack(majority, age_ms, others_down_ms) => {
+            rollback::inject(world, majority, age_ms, others_down_ms, rng).await;
+        }
         Fault::SlowDisk(who, flush_ms, during_ms) => {
             let slow = |site: &Site| site.disk.set_flush_ms(flush_ms);
             machine(world, who, during_ms, slow, |site| site.disk.set_flush_ms(2)).await;

@@ -21,6 +21,7 @@ mod operator;
 mod readings;
 mod releases;
 mod report;
+mod rollback;
 mod run;
 mod stream;
 mod sweep;

@@ -64,6 +64,9 @@ pub enum Fault {
     RollOut,
     /// A node is downgraded to the old release for a while. It must refuse to start if the new feature level is active.
     GoBack(FaultTarget, u64),
+    /// Disks are copied, and the copies are put back later. Fields: whether it hits a majority or one node, age of the
+    /// copies, downtime of the other nodes.
+    RollBack(bool, u64, u64),
 }
 
 impl Fault {
@@ -95,6 +98,8 @@ impl Fault {
             Self::RaiseLevel => "raise-level",
             Self::RollOut => "roll-out",
             Self::GoBack(..) => "go-back",
+            Self::RollBack(true, ..) => "roll-back-majority",
+            Self::RollBack(false, ..) => "roll-back-one",
         }
     }
 }
@@ -161,6 +166,27 @@ impl Plan {
         steps.sort_by_key(|step| step.at_ms);
         let outdated = releases(seed, nodes, end_ms, &mut steps);
         Self { seed, nodes, end_ms, latency_ms, loss_percent, outdated, steps }
+    }
+
+    /// Adds a [`Fault::RollBack`]. The members stay the same, and run the new release at its feature level.
+    #[must_use]
+    pub fn with_rollback(mut self) -> Self {
+        let mut rng = Rng::of(self.seed, 80);
+        self.outdated.clear();
+        self.steps.retain(|step| {
+            !matches!(step.fault, Fault::Join | Fault::Leave(_) | Fault::RollOut | Fault::GoBack(..))
+        });
+        // The longest downtime lets the other nodes purge their logs, so that they send a snapshot.
+        let others_down_ms = rng.pick(&[0, 0, 1_500, 4_000, 14_000]).copied().unwrap_or_default();
+        let fault = Fault::RollBack(rng.percent(70), rng.between(200, 4_000), others_down_ms);
+        self.steps.push(Step { at_ms: BEGIN_MS / 2, fault: Fault::RaiseLevel });
+        self.steps.push(Step { at_ms: rng.between(BEGIN_MS, 2 * BEGIN_MS), fault });
+        self.steps.sort_by_key(|step| step.at_ms);
+        self
+    }
+
+    pub fn rolls_back(&self) -> bool {
+        self.steps.iter().any(|step| matches!(step.fault, Fault::RollBack(..)))
     }
 }
 

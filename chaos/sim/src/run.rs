@@ -11,6 +11,7 @@ use std::time::Duration;
 use chaos_checkers::acknowledged::{self, WriteId, WriteRecord};
 use chaos_checkers::linearizability::{Linearizability, check};
 use chaos_checkers::{exactly_once, liveness};
+use store::{MemoryEngine, View};
 use tally::command::{Command, Item, Principal};
 use tally::query::StateQueries as _;
 use tokio::runtime::Builder;
@@ -26,6 +27,7 @@ use super::node::{LEVEL_OLD, Node, member};
 use super::observe::{self, inspect_all};
 use super::readings;
 use super::releases::raise_level;
+use super::rollback;
 use super::violations::Violations;
 use super::workload::{self, retry};
 use super::world::World;
@@ -83,17 +85,25 @@ pub(super) fn run(plan: &Plan, bug: Option<InjectedBug>, violations: &Violations
 /// Returns the summary without its violations.
 async fn play(plan: Plan, bug: Option<InjectedBug>, violations: Violations) -> Summary {
     moment::begin();
-    let world = World::new(plan.seed, bug, violations);
+    let world = World::new(&plan, bug, violations);
     world.network.links.set_quality(plan.latency_ms, plan.loss_percent);
     if let Err(error) = found(&world, &plan).await {
         return Summary { harness: Some(error), ..Summary::default() };
     }
-    drop(tokio::spawn(observe::observe(Arc::clone(&world))));
+    let rolls_back = plan.rolls_back();
+    if !rolls_back {
+        drop(tokio::spawn(observe::observe(Arc::clone(&world))));
+    }
     drop(tokio::spawn(Arc::clone(&world).restart_exited()));
     drop(tokio::spawn(log::backfill(Arc::clone(&world))));
     let staff = readings::start(&world);
     let clients = workload::start(&world).into_iter().chain(staff);
     let fault_counts = inject_all(Arc::clone(&world), plan).await;
+    if rolls_back {
+        let checked = rollback::finish(&world).await;
+        let (trace, events) = world.trace.sum();
+        return Summary { trace, events, virtual_ms: now_ms(), fault_counts, ..checked };
+    }
     let healed_ms = heal(&world).await;
     world.finish();
     for client in clients {
@@ -189,9 +199,8 @@ async fn caught_up(world: &World, patience_ms: u64) -> Option<u64> {
     None
 }
 
-/// The writes stored on a node, each with its value, ordered by station and revision.
-fn held(node: &Node) -> Result<Vec<(WriteId, WriteRecord)>, String> {
-    let view = node.cluster.view();
+/// The writes in a node's state, each with its value, ordered by station and revision.
+pub(super) fn held(view: &View<MemoryEngine>) -> Result<Vec<(WriteId, WriteRecord)>, String> {
     let contest = country::contest().ok_or("no contest")?;
     let mut found = Vec::new();
     for at in 0..country::STATIONS {
@@ -216,7 +225,7 @@ fn check_final_state(world: &World) -> usize {
         );
     }
     for (id, node) in asked.unwrap_or_default() {
-        match held(&node) {
+        match held(&node.cluster.view()) {
             Ok(writes) => {
                 let effects: Vec<_> = writes.iter().map(|(place, written)| (*place, written.value)).collect();
                 let places = writes.into_iter().collect();

@@ -22,6 +22,7 @@ const ALL_KINDS_SEEDS: u64 = 20;
 pub(super) struct Child {
     pub(super) seconds: u64,
     pub(super) bug: Option<InjectedBug>,
+    pub(super) rollback: bool,
 }
 
 /// The parsed output of a run.
@@ -75,6 +76,9 @@ impl Child {
         arguments.extend(["--seconds".to_owned(), self.seconds.to_string()]);
         if let Some(bug) = self.bug {
             arguments.extend(["--inject".to_owned(), bug.name()]);
+        }
+        if self.rollback {
+            arguments.push("--rollback".to_owned());
         }
         if !without.is_empty() {
             let numbers: Vec<String> = without.iter().map(usize::to_string).collect();
@@ -191,7 +195,8 @@ impl Sweep {
             }
         });
         total.took_ms = millis(begun.elapsed());
-        total.kinds_missing = self.seeds >= ALL_KINDS_SEEDS && total.faults.len() < kinds().len();
+        total.kinds_missing =
+            !self.child.rollback && self.seeds >= ALL_KINDS_SEEDS && total.faults.len() < kinds().len();
         total
     }
 }

@@ -18,8 +18,10 @@ use super::clock::WallClock;
 use super::disk::DiskState;
 use super::history::History;
 use super::moment::sleep_ms;
+use super::nemesis::Plan;
 use super::network::Network;
 use super::node::{LEVEL_NEW, Node, Site};
+use super::rollback::{self, KeptWrites};
 use super::trace::{Kind, Trace};
 use super::violations::Violations;
 use super::watch::Watch;
@@ -38,6 +40,9 @@ pub(super) struct World {
     pub(super) history: Mutex<History>,
     pub(super) watch: Mutex<Watch>,
     pub(super) violations: Violations,
+    pub(super) kept_writes: Mutex<KeptWrites>,
+    /// Whether the plan puts disks back. The promises that the usual checkers test do not hold then.
+    rolls_back: bool,
     sites: Mutex<BTreeMap<u64, Site>>,
     running: Mutex<BTreeMap<u64, Node>>,
     /// For each node, the number of active faults that prevent its restart.
@@ -51,7 +56,8 @@ pub(super) struct World {
 }
 
 impl World {
-    pub(super) fn new(seed: u64, bug: Option<InjectedBug>, violations: Violations) -> Arc<Self> {
+    pub(super) fn new(plan: &Plan, bug: Option<InjectedBug>, violations: Violations) -> Arc<Self> {
+        let seed = plan.seed;
         let trace = Trace::default();
         let network = Network::new(Rng::of(seed, 1), trace.clone());
         Arc::new(Self {
@@ -62,6 +68,8 @@ impl World {
             history: Mutex::default(),
             watch: Mutex::default(),
             violations,
+            kept_writes: Mutex::default(),
+            rolls_back: plan.rolls_back(),
             sites: Mutex::default(),
             running: Mutex::default(),
             kept_down: Mutex::default(),
@@ -128,7 +136,9 @@ impl World {
     }
 
     pub(super) fn report_violation(&self, checker: &'static str, what: &str) {
-        self.violations.add(checker, what);
+        if !self.rolls_back || checker == rollback::CHECKER {
+            self.violations.add(checker, what);
+        }
     }
 
     /// Marks the run as over. The clients stop, and nodes that exit are not restarted.
