@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use api_contract::dto::attachments::LostAttachments;
-use api_contract::dto::storage::StorageStatus;
+use api_contract::dto::storage::{StorageStatus, TakeOver};
 use api_contract::media::MediaType;
 use api_reads::ports::{
     AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, Attachments, Content, Finding,
@@ -149,7 +149,11 @@ impl Attachments for MemoryAttachments {
         async { Err(OperationError::Precondition(texts::bucket_failing("there is none"))) }.boxed()
     }
 
-    fn choose(&self, _: tally::storage::Storage, _: bool) -> BoxFuture<'_, Result<(), OperationError>> {
+    fn choose(
+        &self,
+        _: tally::storage::Storage,
+        _: Option<TakeOver>,
+    ) -> BoxFuture<'_, Result<(), OperationError>> {
         self.check_bucket()
     }
 

@@ -73,6 +73,7 @@ pub(super) fn weight(item: &Item) -> usize {
         Command::SetSecondFactor(factor) => factor.as_ref().map_or(0, |factor| factor.secret.len()),
         Command::SetSmsKey(key) => key.len(),
         Command::SetStorage { url, .. } => url.len(),
+        Command::SetBucketIdentity { after, .. } => 2 * after.len(),
         Command::ExpireSessions(sessions) => 16 * sessions.len(),
         Command::Observe(seen) => seen.iter().map(|observation| observation.username.len() + 32).sum(),
         Command::Amend { reason, .. } => reason.len(),

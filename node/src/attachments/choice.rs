@@ -42,6 +42,7 @@ pub(super) fn summary(progress: &ScrubProgress) -> BucketScrub {
         bytes: last.bytes.max(running.bytes),
         missing: last.missing.max(running.missing),
         damaged: last.damaged.max(running.damaged),
+        unscanned: 0,
     }
 }
 

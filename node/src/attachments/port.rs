@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use api_contract::dto::attachments::{LostAttachment, LostAttachments};
-use api_contract::dto::storage::StorageStatus;
+use api_contract::dto::storage::{StorageStatus, TakeOver};
 use api_contract::media::MediaType;
 use api_reads::ports::{
     AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, Attachments, Content, OperationError,
@@ -352,7 +352,11 @@ impl Attachments for AttachmentStore {
         Box::pin(self.check())
     }
 
-    fn choose(&self, storage: Storage, take_over: bool) -> BoxFuture<'_, Result<(), OperationError>> {
-        Box::pin(self.set_storage(storage, take_over))
+    fn choose(
+        &self,
+        storage: Storage,
+        take_over: Option<TakeOver>,
+    ) -> BoxFuture<'_, Result<(), OperationError>> {
+        Box::pin(self.set_storage(storage, take_over.is_some()))
     }
 }

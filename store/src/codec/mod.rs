@@ -21,6 +21,7 @@ use tally::outcome::Answer;
 use tally::region::Region;
 use tally::row::{Row, RowKey};
 use tally::station::Station;
+use tally::storage::StorageChoice;
 
 pub(crate) use entry::{decode_entry, encode_entry};
 #[cfg(any(test, fuzzing))]
@@ -87,7 +88,9 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Log(row) => seal(Format::RowV1, &v1::LogStateV1::of(row)),
         Row::LogNode(row) => seal(Format::RowV1, &v1::LogNodeV1::of(row)),
         Row::Signatures(row) => seal(Format::RowV1, &v1::SignaturesV1::of(&**row)),
-        Row::Storage(row) => seal(Format::RowV1, &v1::StorageChoiceV1::of(row)),
+        Row::Storage(row) => {
+            seal_extended::<_, _, Option<[u8; 16]>>(v1::StorageChoiceV1::of(row), &row.identity)
+        }
         Row::Node(row) => seal(Format::RowV1, &v1::NodeReleaseV1::of(row)),
     }
 }
@@ -138,7 +141,12 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
         RowKey::Signatures => {
             Row::Signatures(unseal::<v1::SignaturesV1>(Format::RowV1, bytes)?.restore()?.into())
         }
-        RowKey::Storage => Row::Storage(row_v1::<v1::StorageChoiceV1, _>(bytes)?),
+        RowKey::Storage => {
+            Row::Storage(unseal_extended::<StorageChoice, v1::StorageChoiceV1, _, Option<[u8; 16]>>(
+                bytes,
+                |row| &mut row.identity,
+            )?)
+        }
         RowKey::Node(_) => Row::Node(row_v1::<v1::NodeReleaseV1, _>(bytes)?),
         RowKey::Complaint(..) => Row::Complaint(row_v1::<v1::ComplaintV1, _>(bytes)?),
         RowKey::Complaints(..) => Row::Complaints(row_v1::<v1::ComplaintsV1, _>(bytes)?),

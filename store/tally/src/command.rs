@@ -168,6 +168,12 @@ pub enum Command {
         storage: Storage,
         url: String,
     },
+    /// Records the identity of the bucket that is in use. Requires feature level 10.
+    SetBucketIdentity {
+        /// The identity that the caller read from the state. The command is refused if that has changed.
+        before: Option<[u8; 16]>,
+        after: [u8; 16],
+    },
     /// Records requests that a node rejected.
     Observe(Vec<Observation>),
     /// Records in the state and in the audit log which release a node started with. Requires feature level 2.

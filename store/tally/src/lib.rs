@@ -64,7 +64,7 @@ pub mod units;
 pub use decide::{DecideError, ItemPosition, decide};
 
 /// The newest feature level this build knows. `docs/operating/upgrade.md` lists what each one brings.
-pub const LEVEL_NEWEST: u32 = 9;
+pub const LEVEL_NEWEST: u32 = 10;
 
 /// The range of feature levels that a release supports, for its data and for the clusters it joins.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

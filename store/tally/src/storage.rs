@@ -4,6 +4,8 @@ use alloc::string::String;
 
 /// The feature level from which attachments can be in a bucket.
 pub const BUCKET_LEVEL: u32 = 9;
+/// The feature level from which the state knows the identity of its bucket.
+pub const BUCKET_IDENTITY_LEVEL: u32 = 10;
 pub const BUCKET_URL_BYTES_MAX: usize = 256;
 
 /// Whether attachments are on the nodes, in the bucket, or being moved from one to the other.
@@ -33,6 +35,8 @@ pub struct StorageChoice {
     pub url: String,
     /// Log index of the last change.
     pub index: u64,
+    /// Distinguishes the bucket from others with the same address. The bucket stores the same value.
+    pub identity: Option<[u8; 16]>,
 }
 
 impl StorageChoice {
@@ -58,7 +62,7 @@ mod tests {
     fn attachment_storage_switch_cannot_skip_the_migration_state() {
         let all = [Nodes, MovingToBucket, Bucket, MovingToNodes];
         let after = |storage, url| {
-            let choice = StorageChoice { storage, url: "s3://a".into(), index: 1 };
+            let choice = StorageChoice { storage, url: "s3://a".into(), index: 1, identity: None };
             all.map(|next| u8::from(choice.allows(next, url)))
         };
         let same_bucket = all.map(|storage| after(storage, "s3://a"));

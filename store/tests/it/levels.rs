@@ -192,10 +192,24 @@ fn storage_choice_matches_golden_bytes() {
     let event = AuditEvent::StorageChanged { storage: Storage::Bucket, url: url() };
     let record = AuditRecord { at: LogTime(5), actor: Actor::Operator, event };
     let rows = [
-        (RowKey::Storage, Row::Storage(StorageChoice { storage: Storage::Bucket, url: url(), index: 9 })),
+        (
+            RowKey::Storage,
+            Row::Storage(StorageChoice { storage: Storage::Bucket, url: url(), index: 9, identity: None }),
+        ),
         (RowKey::Audit(9, 0, 0), Row::Audit(record)),
     ];
     golden_values("storage-v1", &[proposed], &[], &rows);
+}
+
+#[test]
+fn bucket_identity_matches_golden_bytes() {
+    use tally::storage::{Storage, StorageChoice};
+    let item =
+        |before| Item { request: None, command: Command::SetBucketIdentity { before, after: [7; 16] } };
+    let proposed = proposal(1, [None, Some([6; 16])].map(item).into());
+    let url = "s3://pemilu/2029".to_owned();
+    let choice = StorageChoice { storage: Storage::Bucket, url, index: 9, identity: Some([7; 16]) };
+    golden_values("bucket-identity-v1", &[proposed], &[], &[(RowKey::Storage, Row::Storage(choice))]);
 }
 
 #[test]

@@ -90,8 +90,20 @@ catalog! {
         "bucket ini milik klaster {cluster}, epoch {epoch}; pilih awalan lain, atau pakai --take-over bila klaster itu sudah berakhir",
         "the bucket belongs to cluster {cluster}, epoch {epoch}; choose another prefix, or add --take-over if that cluster has ended";
     bucket_not_scrubbed(cluster, epoch):
-        "bucket ini milik klaster {cluster}, epoch {epoch}, jadi tidak diperiksa; bila klaster itu sudah berakhir, jalankan `rakit attachments move --to bucket --take-over`",
-        "the bucket belongs to cluster {cluster}, epoch {epoch}, so it is not scrubbed; if that one has ended, run `rakit attachments move --to bucket --take-over`";
+        "bucket ini milik klaster {cluster}, epoch {epoch}, jadi tidak diperiksa. Dalam latihan, biarkan saja; setelah bencana, ikuti docs/operating/bucket.md",
+        "the bucket belongs to cluster {cluster}, epoch {epoch}, so it is not scrubbed. In a drill, leave it so; after a disaster, follow docs/operating/bucket.md";
+    bucket_not_own():
+        "bucket ini bukan bucket klaster ini, atau sudah diambil alih; perbaiki bucket.endpoint, atau ikuti docs/operating/bucket.md",
+        "the bucket is not this cluster's, or was taken over; correct bucket.endpoint, or follow docs/operating/bucket.md";
+    bucket_shared_with_clone():
+        "bucket ini dipakai klaster ini dan klonanya, jadi tidak diperiksa; hentikan klonanya, lalu ikuti docs/operating/bucket.md",
+        "this cluster and a clone of it have both used the bucket, so it is not scrubbed; stop the clone, then follow docs/operating/bucket.md";
+    bucket_owner_alive():
+        "pemilik bucket ini masih berjalan; hentikan dahulu. Dengan --from-living-owner, foto barunya akan dihapus",
+        "the bucket's owner is running; stop it first. With --from-living-owner, its newer photos will be deleted";
+    bucket_lacks_photos(missing, checked):
+        "{missing} dari {checked} foto yang diperiksa tidak ada atau rusak di bucket ini; selesaikan penyalinannya, atau pakai --accept-missing",
+        "{missing} of {checked} sampled photos are missing or damaged in this bucket; finish the copy, or add --accept-missing";
     bucket_needs_level(level): "bucket perlu tingkat fitur {level}; jalankan `rakit level raise --all`",
         "a bucket needs feature level {level}; run `rakit level raise --all`";
     storage_out_of_order(state): "langkah ini tidak dapat mengikuti keadaan {state}; jalankan lagi `rakit attachments move`",

@@ -36,11 +36,28 @@ body! {
         /// bucket.
         #[serde(default)]
         pub take_over: bool => optional().flag(),
+        /// With `take_over`: go ahead even if the bucket's owner is running.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        pub from_living_owner: bool => optional().flag(),
+        /// With `take_over`: go ahead even if the bucket lacks photos that forms name.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        pub accept_missing: bool => optional().flag(),
     }
 
-    fn build(body) -> Option<(Storage, bool)> {
-        Some((storage?, take_over.unwrap_or(false)))
+    fn build(body) -> Option<(Storage, Option<TakeOver>)> {
+        let waived = TakeOver {
+            from_living_owner: from_living_owner.unwrap_or(false),
+            accept_missing: accept_missing.unwrap_or(false),
+        };
+        Some((storage?, take_over.unwrap_or(false).then_some(waived)))
     }
+}
+
+/// The checks that an operator waives when taking a bucket over. [`StorageBody`] describes them.
+#[derive(Clone, Copy, Debug)]
+pub struct TakeOver {
+    pub from_living_owner: bool,
+    pub accept_missing: bool,
 }
 
 /// Response of `GET /attachments/storage`: the view of one node.
@@ -90,4 +107,7 @@ pub struct BucketScrub {
     pub missing: u64,
     /// Number of referenced attachments that have only damaged or unreadable copies.
     pub damaged: u64,
+    /// Number of intact attachments without a verdict of the virus scanner. Only the node that scrubs reports them.
+    #[serde(default)]
+    pub unscanned: u64,
 }

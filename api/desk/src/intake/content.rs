@@ -57,13 +57,7 @@ pub(super) fn clean(media_type: MediaType, bytes: Bytes) -> Result<(MediaType, B
 pub(super) const SNIFFED_BYTES: usize = 12;
 
 pub(super) fn sniff(first: &[u8]) -> Option<MediaType> {
-    match first {
-        [0xff, 0xd8, 0xff, ..] => Some(MediaType::Jpeg),
-        [0x89, b'P', b'N', b'G', b'\r', b'\n', 0x1a, b'\n', ..] => Some(MediaType::Png),
-        [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'E', b'B', b'P', ..] => Some(MediaType::Webp),
-        [b'%', b'P', b'D', b'F', b'-', ..] => Some(MediaType::Pdf),
-        _ => None,
-    }
+    MediaType::parse(tally::attachment::MediaType::detect(first)?.name())
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@
 //! against their hash.
 
 use api_contract::dto::attachments::LostAttachments;
-use api_contract::dto::storage::StorageStatus;
+use api_contract::dto::storage::{StorageStatus, TakeOver};
 use api_contract::media::MediaType;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -141,5 +141,9 @@ pub trait Attachments: Send + Sync + 'static {
     /// Checks that this node can use its configured bucket.
     fn check_bucket(&self) -> BoxFuture<'_, Result<(), OperationError>>;
     /// Sets where the whole cluster stores attachments. This begins or ends a migration to or from the bucket.
-    fn choose(&self, storage: Storage, take_over: bool) -> BoxFuture<'_, Result<(), OperationError>>;
+    fn choose(
+        &self,
+        storage: Storage,
+        take_over: Option<TakeOver>,
+    ) -> BoxFuture<'_, Result<(), OperationError>>;
 }

@@ -127,6 +127,8 @@ choice! {
         // Available from feature level 9 on.
         32 => SetSmsKey(key: [u8; 32]),
         33 => SetStorage { storage: StorageV1, url: String },
+        // Available from feature level 10 on.
+        34 => SetBucketIdentity { before: Option<[u8; 16]>, after: [u8; 16] },
     }
     nested OnForm { contest: String, station: u64; step: FormStepV1 }
 }

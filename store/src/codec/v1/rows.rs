@@ -284,5 +284,5 @@ choice! {
 
 record! {
     /// Available from feature level 9 on.
-    StorageChoiceV1 for StorageChoice { storage: StorageV1, url: String, index: u64 }
+    StorageChoiceV1 for StorageChoice { storage: StorageV1, url: String, index: u64 } without identity
 }

@@ -154,6 +154,7 @@ const fn level_required(command: &Command) -> u32 {
         Command::Log(_) => LOG_LEVEL,
         Command::SetSmsKey(_) => SMS_KEY_LEVEL,
         Command::SetStorage { .. } => crate::storage::BUCKET_LEVEL,
+        Command::SetBucketIdentity { .. } => crate::storage::BUCKET_IDENTITY_LEVEL,
         Command::OnForm { step, .. } => form_step::level_required(step),
     }
 }
@@ -219,6 +220,9 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
         Command::SetSecondFactor(factor) => set_second_factor::decide(&caller, draft, factor.as_ref()),
         Command::SetSmsKey(key) => set_sms_key::decide(&caller, draft, *key),
         Command::SetStorage { storage, url } => set_storage::decide(case, &caller, draft, *storage, url),
+        Command::SetBucketIdentity { before, after } => {
+            set_storage::identify(case, &caller, draft, *before, *after)
+        }
         Command::Observe(seen) => observe::decide(&caller, draft, seen),
         Command::NoteStart { node, release } => note_start::decide(case, &caller, draft, *node, release),
         Command::Log(command) => log::decide(case, &caller, draft, command),

@@ -16,5 +16,6 @@ mod requests;
 mod rights;
 mod sessions;
 mod sms;
+mod storage;
 mod strategies;
 mod world;

@@ -69,7 +69,12 @@ async fn choose(
     storage: Storage,
     take_over: bool,
 ) -> Result<StorageStatus, Failure> {
-    let body = StorageBody { storage: storage_name(storage).to_owned(), take_over };
+    let body = StorageBody {
+        storage: storage_name(storage).to_owned(),
+        take_over,
+        from_living_owner: false,
+        accept_missing: false,
+    };
     let call = Call::new(Method::PUT, PATH).with_json(&body).map_err(failure)?;
     Ok(client.call(&call).await.map_err(failure)?.value)
 }
