@@ -12,7 +12,7 @@ runs:
     # The clone belongs to the runner's user, and the container runs as root.
     - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       shell: bash
-    # For SeaweedFS, cargo-deny and actionlint.
+    # For SeaweedFS, MinIO, cargo-deny and actionlint.
     - uses: mamba-org/setup-micromamba@v2
       with:
         micromamba-binary-path: /usr/local/bin/micromamba

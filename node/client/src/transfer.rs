@@ -34,6 +34,25 @@ pub fn on_disk(error: &io::Error) -> Failure {
 
 /// Downloads the first `size` bytes of the object `key` to the file `dir/key`. Returns their SHA-256.
 pub async fn download(bucket: &Bucket, key: &str, size: u64, dir: &Path) -> Result<[u8; 32], Failure> {
+    download_unless_archived(bucket, key, size, dir).await?.ok_or_else(|| archived(bucket, key))
+}
+
+/// The failure for an object that the store has archived.
+pub fn archived(bucket: &Bucket, key: &str) -> Failure {
+    let url = bucket.url();
+    Failure::precondition(text!(
+        "{url}/{key} diarsipkan dan tidak dapat dibaca; pulihkan objek itu di penyimpanannya, dan hapus aturan lifecycle yang mengarsipkannya",
+        "{url}/{key} is archived and cannot be read; restore the object in the store, and remove the lifecycle rule that archives it"
+    ))
+}
+
+/// Like [`download`], but returns `None` and leaves an empty file if the store has archived the object.
+pub async fn download_unless_archived(
+    bucket: &Bucket,
+    key: &str,
+    size: u64,
+    dir: &Path,
+) -> Result<Option<[u8; 32]>, Failure> {
     let (path, mut hash) = (dir.join(key), Sha256::new());
     let file = fs::create_dir_all(path.parent().unwrap_or(dir)).and_then(|()| File::create(&path));
     let mut file = file.map_err(|error| on_disk(&error))?;
@@ -41,8 +60,8 @@ pub async fn download(bucket: &Bucket, key: &str, size: u64, dir: &Path) -> Resu
         hash.update(part);
         file.write_all(part).map_err(|error| on_disk(&error))
     };
-    bucket.download(key, size, write).await?;
-    Ok(hash.finalize().into())
+    let is_read = bucket.download_unless_archived(key, size, write).await?;
+    Ok(is_read.then(|| hash.finalize().into()))
 }
 
 /// Uploads the file `dir/key` under `key`.
@@ -50,7 +69,7 @@ pub async fn upload_file(bucket: &Bucket, key: &str, dir: &Path) -> Result<(), F
     upload(bucket, key, File::open(dir.join(key)).map_err(|error| on_disk(&error))?).await
 }
 
-/// Uploads an object and reads it back. Deletes the object if the bytes differ.
+/// Uploads an object and reads it back. Deletes the object if the bytes differ and the key may delete.
 pub async fn upload(bucket: &Bucket, key: &str, mut from: impl Read) -> Result<(), Failure> {
     let (mut sent, mut returned, mut size) = (Sha256::new(), Sha256::new(), 0);
     let read = || {
@@ -69,6 +88,6 @@ pub async fn upload(bucket: &Bucket, key: &str, mut from: impl Read) -> Result<(
     if has_size && sent.finalize() == returned.finalize() {
         return Ok(());
     }
-    bucket.remove(key).await?;
+    bucket.remove_if_allowed(key).await?;
     Err(BucketError::Damaged(key.to_owned()).into())
 }

@@ -5,7 +5,7 @@
 use std::io::Read as _;
 use std::time::Duration;
 
-use bucket::{Bucket, BucketError, Connection, Credentials};
+use bucket::{Bucket, BucketError, Connection, Credentials, Retries};
 use tally::bucket_url::BucketUrl;
 use tokio::runtime::Handle;
 
@@ -48,6 +48,21 @@ pub fn settings_for(url: &str) -> Result<settings::Bucket, Failure> {
 
 /// Builds a client whose requests run on `runtime`. This call only reads local files; it sends no request.
 pub fn connect(settings: &settings::Bucket, runtime: Handle) -> Result<Bucket, Failure> {
+    connect_with(settings, runtime, Retries::Short)
+}
+
+/// Like [`connect`], for a command on the current runtime. Its requests outlast minutes of throttling.
+pub fn connect_command(settings: &settings::Bucket) -> Result<Bucket, Failure> {
+    let warn = |cause: &str| {
+        crate::messages::print_error(&text!(
+            "peringatan: penyimpanan gagal; dicoba lagi sampai 5 menit: {cause}",
+            "warning: the store fails; retrying for up to 5 minutes: {cause}"
+        ));
+    };
+    connect_with(settings, Handle::current(), Retries::Long(warn))
+}
+
+fn connect_with(settings: &settings::Bucket, runtime: Handle, retries: Retries) -> Result<Bucket, Failure> {
     let url = BucketUrl::parse(&settings.url)
         .ok_or_else(|| Failure::precondition(text!("bucket.url belum diisi", "bucket.url is not set")))?;
     let connection = Connection {
@@ -58,6 +73,7 @@ pub fn connect(settings: &settings::Bucket, runtime: Handle) -> Result<Bucket, F
         credentials: credentials(settings)?,
         http: http_client(settings)?,
         runtime,
+        retries,
     };
     Bucket::new(connection).map_err(|error| Failure::precondition(error.to_string()))
 }
@@ -148,6 +164,7 @@ mod tests {
                 },
                 http: http.clone(),
                 runtime: Handle::current(),
+                retries: Retries::Short,
             })
             .unwrap();
             let answer = async { Ok(refuse_one(&listener).await) };

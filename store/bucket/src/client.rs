@@ -3,11 +3,12 @@
 //! Invariant: requests run on the connection's runtime, and are cancelled when their caller gives up.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use futures_util::TryStreamExt as _;
-use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::client::{HttpClient, HttpConnector};
 use object_store::list::{PaginatedListOptions, PaginatedListResult, PaginatedListStore as _};
 use object_store::path::Path;
@@ -16,18 +17,23 @@ use object_store::{
     RetryConfig,
 };
 use parking_lot::{Mutex, MutexGuard};
+use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use tally::bucket_url::BucketUrl;
 use tokio::runtime::Handle;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 use tracing::instrument::WithSubscriber as _;
 
 use crate::credentials::Credentials;
-use crate::error::{BucketError, cause};
+use crate::error::{BucketError, Fault, RequestError, cause};
 
-/// Deadline of a request, including its retries. Long enough for the largest attachment at 2 MB/s.
+/// Deadline of an attempt, including its quick retries. Long enough for the largest attachment at 2 MB/s.
 const REQUEST_MAX: Duration = Duration::from_secs(10);
 const RETRIES_MAX: usize = 3;
+/// How long [`Retries::Long`] repeats a request, from its first failure.
+const LONG_RETRIES_MAX: Duration = Duration::from_mins(5);
+const PAUSE_FIRST: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(15);
 /// Size limit for reading an object, in bytes. It equals the size limit of an attachment.
 const OBJECT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Keys per list request. This is S3's maximum. Alibaba OSS returns only 100 unless the request sets a limit.
@@ -35,6 +41,15 @@ pub(crate) const LIST_KEYS_MAX: usize = 1_000;
 /// A failure keeps the bucket alarm on for this long, unless a later request succeeds. Phones retry a pending photo
 /// upload within this time, so the alarm stays on during a long outage.
 const FAILURE_ALARM_TIME: Duration = Duration::from_mins(10);
+
+/// How long a request is repeated while the store is overloaded or does not answer.
+#[derive(Clone, Copy)]
+pub enum Retries {
+    /// For a few seconds, because a client waits for the answer.
+    Short,
+    /// For five minutes. The function receives the cause of a request's first failure.
+    Long(fn(&str)),
+}
 
 pub struct Connection {
     pub url: BucketUrl,
@@ -48,6 +63,7 @@ pub struct Connection {
     pub http: reqwest::Client,
     /// The runtime on which requests and hashing run.
     pub runtime: Handle,
+    pub retries: Retries,
 }
 
 /// A client for one bucket. Clones share the same connection and state.
@@ -55,13 +71,27 @@ pub struct Connection {
 pub struct Bucket(Arc<Shared>);
 
 struct Shared {
-    s3: AmazonS3,
+    plain: Clients,
+    with_checksum: Clients,
+    /// Whether the store has demanded a checksum header, as Amazon S3 does under Object Lock. Some stores refuse that
+    /// header, so it is not sent before.
+    needs_checksum: AtomicBool,
+    /// Whether the store has answered at all. Until then, a failed connection probably means a wrong address.
+    has_answered: AtomicBool,
+    retries: Retries,
     url: BucketUrl,
     secrets: Vec<String>,
     runtime: Handle,
     /// The last failure for each `Access` kind. They are kept separately because a full object store still serves
     /// reads: a successful read must not clear a write failure.
     failures: [Mutex<Option<(Instant, String)>>; 3],
+}
+
+#[derive(Clone)]
+pub(crate) struct Clients {
+    pub(crate) s3: AmazonS3,
+    /// For requests that carry an object or a part. Only these may name a checksum algorithm in a header.
+    pub(crate) put: AmazonS3,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -89,7 +119,8 @@ impl HttpConnector for Connector {
 impl Bucket {
     /// Builds the client. It sends nothing.
     pub fn new(connection: Connection) -> Result<Self, BucketError> {
-        let Connection { url, endpoint, region, virtual_hosted, credentials, http, runtime } = connection;
+        let Connection { url, endpoint, region, virtual_hosted, credentials, http, runtime, retries } =
+            connection;
         if !credentials.is_printable() {
             return Err(BucketError::Unavailable(
                 "the access key has a space or an unusual character".to_owned(),
@@ -118,8 +149,30 @@ impl Bucket {
             // Without a key, the library gets credentials from the cloud's instance metadata service.
             Credentials::Instance => builder,
         };
-        let s3 = builder.build().map_err(|error| BucketError::Unavailable(cause(&error, &secrets)))?;
-        Ok(Self(Arc::new(Shared { s3, url, secrets, runtime, failures: Default::default() })))
+        let build = |builder: AmazonS3Builder| {
+            builder.build().map_err(|error| BucketError::Unavailable(cause(&error, &secrets)))
+        };
+        let s3 = build(builder.clone())?;
+        let plain = Clients { put: s3.clone(), s3 };
+        let builder = builder.with_checksum_algorithm(Checksum::SHA256);
+        // Object Lock looks for this header, and the library sends only the checksum itself.
+        let algorithm = HeaderName::from_static("x-amz-sdk-checksum-algorithm");
+        let headers = HeaderMap::from_iter([(algorithm, HeaderValue::from_static("SHA256"))]);
+        let with_checksum = Clients {
+            s3: build(builder.clone())?,
+            put: build(builder.with_client_options(ClientOptions::new().with_default_headers(headers)))?,
+        };
+        Ok(Self(Arc::new(Shared {
+            plain,
+            with_checksum,
+            needs_checksum: AtomicBool::new(false),
+            has_answered: AtomicBool::new(false),
+            retries,
+            url,
+            secrets,
+            runtime,
+            failures: Default::default(),
+        })))
     }
 
     pub fn url(&self) -> &BucketUrl {
@@ -195,33 +248,57 @@ impl Bucket {
         task.await.map_err(|_| BucketError::Unavailable("the request was aborted".to_owned()))
     }
 
-    /// The `object_store` client, and the full path of a key.
-    pub(crate) fn target(&self, key: &str) -> (AmazonS3, Path) {
-        (self.0.s3.clone(), Path::from(self.key(key)))
-    }
-
-    async fn request<T: Send + 'static>(
-        &self,
-        access: Access,
-        request: impl Future<Output = object_store::Result<T>> + Send + 'static,
-    ) -> Result<T, BucketError> {
-        self.request_within(REQUEST_MAX, access, request).await
-    }
-
-    pub(crate) async fn request_within<T: Send + 'static>(
+    /// Runs `request` for the object `key`, and repeats it as [`Retries`] allows. `deadline` limits each attempt.
+    pub(crate) async fn request<T: Send + 'static, F>(
         &self,
         deadline: Duration,
         access: Access,
-        request: impl Future<Output = object_store::Result<T>> + Send + 'static,
-    ) -> Result<T, BucketError> {
-        // Silence the library, which would log every retry.
-        let request = Box::pin(request.with_subscriber(tracing::Dispatch::none()));
-        let result = match self.spawn(async move { timeout(deadline, request).await }).await? {
-            Ok(result) => result.map_err(|error| cause(&error, &self.0.secrets)),
-            Err(_) => Err(format!("no answer within {} s", deadline.as_secs())),
-        };
-        self.record(access, result.as_ref().err().cloned());
-        result.map_err(BucketError::Unavailable)
+        key: &str,
+        mut request: impl FnMut(Clients, Path) -> F,
+    ) -> Result<T, RequestError>
+    where
+        F: Future<Output = object_store::Result<T>> + Send + 'static,
+    {
+        let shared = &self.0;
+        let mut failed_at = None;
+        let mut pause = PAUSE_FIRST;
+        loop {
+            let has_checksum = shared.needs_checksum.load(Ordering::Relaxed);
+            let clients = if has_checksum { &shared.with_checksum } else { &shared.plain };
+            let attempt = request(clients.clone(), Path::from(self.key(key)));
+            // Silence the library, which would log every retry.
+            let attempt = Box::pin(attempt.with_subscriber(tracing::Dispatch::none()));
+            let error = match self.spawn(async move { timeout(deadline, attempt).await }).await {
+                Ok(Ok(Ok(value))) => {
+                    shared.has_answered.store(true, Ordering::Relaxed);
+                    self.record(access, None);
+                    return Ok(value);
+                }
+                Ok(Ok(Err(error))) => RequestError::new(&error, &shared.secrets),
+                Ok(Err(_)) => RequestError::timeout(deadline),
+                Err(aborted) => return Err(RequestError { fault: Fault::Other, cause: aborted.to_string() }),
+            };
+            if error.fault == Fault::ChecksumMissing && !has_checksum {
+                shared.needs_checksum.store(true, Ordering::Relaxed);
+                continue;
+            }
+            if error.fault == Fault::Transient {
+                shared.has_answered.store(true, Ordering::Relaxed);
+            }
+            let may_pass = matches!(error.fault, Fault::Transient | Fault::Unreachable)
+                && shared.has_answered.load(Ordering::Relaxed);
+            let is_first = failed_at.is_none();
+            let has_time = failed_at.get_or_insert_with(Instant::now).elapsed() < LONG_RETRIES_MAX;
+            let (Retries::Long(notify), true) = (shared.retries, may_pass && has_time) else {
+                self.record(access, Some(error.cause.clone()));
+                return Err(error);
+            };
+            if is_first {
+                notify(&error.cause);
+            }
+            sleep(pause).await;
+            pause = PAUSE_MAX.min(2 * pause);
+        }
     }
 
     /// Stores an object. The request's signature covers its SHA-256, so the store refuses bytes damaged in transit.
@@ -231,17 +308,19 @@ impl Bucket {
         bytes: Bytes,
         attributes: Attributes,
     ) -> Result<(), BucketError> {
-        let (s3, path) = self.target(key);
         let options = PutOptions { attributes, ..PutOptions::default() };
-        self.request(Access::Write, async move { s3.put_opts(&path, bytes.into(), options).await.map(drop) })
-            .await
+        let written = self.request(REQUEST_MAX, Access::Write, key, |Clients { put, .. }, path| {
+            let payload = bytes.clone().into();
+            let options = options.clone();
+            async move { put.put_opts(&path, payload, options).await.map(drop) }
+        });
+        Ok(written.await?)
     }
 
     /// Reads an object; `None` if it does not exist. With `head`, reads only its headers. An oversized object is
     /// truncated.
     pub(crate) async fn read(&self, key: &str, head: bool) -> Result<Option<Object>, BucketError> {
-        let (s3, path) = self.target(key);
-        self.request(Access::Read, async move {
+        let read = self.request(REQUEST_MAX, Access::Read, key, |Clients { s3, .. }, path| async move {
             let found = match s3.get_opts(&path, GetOptions { head, ..GetOptions::default() }).await {
                 Err(object_store::Error::NotFound { .. }) => return Ok(None),
                 found => found?,
@@ -257,15 +336,27 @@ impl Bucket {
                 bytes.extend_from_slice(&part);
             }
             Ok(Some(Object { meta, attributes, bytes: bytes.freeze() }))
-        })
-        .await
+        });
+        Ok(read.await?)
     }
 
     /// Deletes an object, if it exists. The failure alarm treats a delete as a read. A full store still accepts
     /// deletes, so a successful delete must not clear a write failure.
     pub async fn remove(&self, key: &str) -> Result<(), BucketError> {
-        let (s3, path) = self.target(key);
-        self.request(Access::Read, async move {
+        Ok(self.request_removal(key).await?)
+    }
+
+    /// Like [`Self::remove`], but returns `false` if the access key or a retention rule forbids it.
+    pub async fn remove_if_allowed(&self, key: &str) -> Result<bool, BucketError> {
+        match self.request_removal(key).await {
+            Ok(()) => Ok(true),
+            Err(error) if error.fault == Fault::Forbidden => Ok(false),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    async fn request_removal(&self, key: &str) -> Result<(), RequestError> {
+        self.request(REQUEST_MAX, Access::Read, key, |Clients { s3, .. }, path| async move {
             match s3.delete(&path).await {
                 Err(object_store::Error::NotFound { .. }) => Ok(()),
                 deleted => deleted,
@@ -281,7 +372,6 @@ impl Bucket {
         after: Option<&str>,
         page_token: Option<String>,
     ) -> Result<PaginatedListResult, BucketError> {
-        let s3 = self.0.s3.clone();
         let prefix = self.key(folder);
         let offset = after.map(|key| self.key(key));
         let options = PaginatedListOptions {
@@ -290,7 +380,12 @@ impl Bucket {
             max_keys: Some(LIST_KEYS_MAX),
             ..PaginatedListOptions::default()
         };
-        self.request(Access::Read, async move { s3.list_paginated(Some(&prefix), options).await }).await
+        let listed = self.request(REQUEST_MAX, Access::Read, folder, |Clients { s3, .. }, _| {
+            let prefix = prefix.clone();
+            let options = options.clone();
+            async move { s3.list_paginated(Some(&prefix), options).await }
+        });
+        Ok(listed.await?)
     }
 
     /// Checks access to the bucket with a list request. With `may_write`, also writes a test object, reads and lists

@@ -12,9 +12,9 @@ mod files;
 mod notes;
 mod objects;
 
-pub use client::{Bucket, Connection};
+pub use client::{Bucket, Connection, Retries};
 pub use credentials::Credentials;
 pub use error::BucketError;
-pub use files::{Entries, Headers, ListedFile, PART_BYTES};
-pub use notes::{Note, Owner, ScrubCounts, ScrubProgress};
+pub use files::{Capabilities, Entries, Headers, ListedFile, PART_BYTES};
+pub use notes::{Claim, CloneReport, Identity, Note, Owner, Presence, ScrubCounts, ScrubProgress};
 pub use objects::{Attachment, Folder, ListedObject, Page};

@@ -1,16 +1,18 @@
-//! Tests that a backup is either up to date or reported as stale, and that backups tolerate a `lost+found` directory
-//! and a damaged manifest.
+//! Tests that a backup is either up to date or reported as stale, that backups tolerate a `lost+found` directory
+//! and a damaged manifest, and that those of a clone do not displace the real ones.
 
 use std::fs;
 use std::path::Path;
 
 use kit::command::CommandOutput;
 use kit::country::stations;
-use tests::cluster::Cluster;
+use kit::process::Process;
+use serde_json::{Value, json};
+use tests::cluster::{Cluster, serve};
 use tests::files::text;
 use tests::program::{command, rakit, run, write_file};
 
-use super::{flip, report, restore, verify};
+use super::{apply, flip, report, restore, verify};
 
 async fn take(dir: &Path, cluster: &Cluster, nodes: &[usize], flags: &[&str]) -> CommandOutput {
     let named = nodes.iter().flat_map(|node| ["--ops", &cluster.nodes()[*node].ops]);
@@ -104,4 +106,92 @@ async fn restore_applies_the_given_settings_file() {
         ["wan", "+628110000001", "127.0.0.9", "127.0.0.1:8091"]
     );
     assert_eq!(new.pointer("/attachments/upload_url"), None);
+}
+
+/// Recovers a cluster of one from the data of the stopped node 3, and starts it in that node's place.
+async fn recover_last_node(cluster: &Cluster) -> Vec<Process> {
+    let node = &cluster.nodes()[2];
+    let old = node.dir.join("data-old");
+    fs::rename(node.dir.join("data"), &old).unwrap();
+    apply(&old, text(&node.settings()), "rakit", &[1, 2]).await.expect_code(0);
+    serve(std::slice::from_ref(node)).await
+}
+
+async fn take_name(dir: &Path, cluster: &Cluster, node: usize) -> Value {
+    take(dir, cluster, &[node], &[]).await.expect_code(0).json()["backup"].take()
+}
+
+async fn prune_to_one(dir: &Path) -> Value {
+    rakit(["backup", "prune", text(dir), "--keep", "1", "--json"]).await.expect_code(0).json()
+}
+
+#[tokio::test]
+async fn backup_of_a_recovered_clone_does_not_displace_the_real_ones() {
+    let mut cluster = Cluster::with_register().await;
+    let [dir, target] = ["backups", "restored"].map(|name| cluster.folder().join(name));
+    let officer = cluster.admin(0).await;
+    let first = take_name(&dir, &cluster, 0).await;
+    cluster.equal_state().await;
+    // The real cluster is paused, so that it does not meet the clone at the address of node 3.
+    cluster.kill_all().await;
+    let clone = recover_last_node(&cluster).await;
+    let cloned = take_name(&dir, &cluster, 2).await;
+    assert_eq!(prune_to_one(&dir).await["removed"], json!([]));
+    drop(clone);
+
+    for node in 0..2 {
+        cluster.start(node);
+    }
+    cluster.ready(0).await;
+    report(&officer, &stations()[0]).await;
+    let second = take_name(&dir, &cluster, 0).await;
+    let listed = rakit(["backup", "list", text(&dir), "--json"]).await.expect_code(0).json();
+    assert!(listed["backups"][2]["backup"] == second && listed["backups"][2]["epoch"] == 1, "{listed}");
+    let pruned = prune_to_one(&dir).await;
+    assert_eq!([&pruned["removed"], &pruned["kept"]], [&json!([first]), &json!([cloned, second])]);
+
+    cluster.kill_all().await;
+    let _clone = serve(&cluster.nodes()[2..]).await;
+    let refused = take(&dir, &cluster, &[2], &[]).await.expect_code(5);
+    assert!(refused.stderr.contains("one of them is a clone"), "{refused:?}");
+    for done in [verify(&dir).await, restore(&dir, &target, 20_000).await] {
+        assert!(done.json()["backup"] == second && done.json()["forms"] == 1, "{done:?}");
+        assert!(done.stderr.contains(cloned.as_str().unwrap()), "{done:?}");
+    }
+}
+
+#[tokio::test]
+async fn backups_after_a_real_recovery_are_the_newest_and_are_pruned() {
+    let cluster = Cluster::with_register().await;
+    let dir = cluster.folder().join("backups");
+    let officer = cluster.admin(0).await;
+    cluster.equal_state().await;
+    cluster.kill(2).await;
+    for station in &stations()[..3] {
+        report(&officer, station).await;
+    }
+    let old = take_name(&dir, &cluster, 0).await;
+    cluster.kill_all().await;
+    let _recovered = recover_last_node(&cluster).await;
+    let first = take_name(&dir, &cluster, 2).await;
+    report(&officer.at(&cluster.nodes()[2].officer), &stations()[3]).await;
+    let second = take_name(&dir, &cluster, 2).await;
+    let pruned = prune_to_one(&dir).await;
+    // The old epoch's backup has the forms that the recovery lost.
+    assert_eq!([&pruned["removed"], &pruned["kept"]], [&json!([first]), &json!([old, second])]);
+    assert_eq!(verify(&dir).await.expect_code(0).json()["backup"], second);
+}
+
+#[tokio::test]
+async fn directory_without_format_is_refused_with_the_remedy() {
+    let cluster = Cluster::single().await;
+    let dir = cluster.folder().join("backups");
+    take_name(&dir, &cluster, 0).await;
+    fs::remove_file(dir.join("FORMAT")).unwrap();
+    for refused in [verify(&dir).await, take(&dir, &cluster, &[0], &[]).await] {
+        assert!(refused.code == 5 && refused.stderr.contains("line: rakit backup format 1"), "{refused:?}");
+    }
+    write_file(&dir.join("FORMAT"), "rakit backup format 1\n");
+    let verified = rakit(["backup", "verify", text(&dir)]).await.expect_code(0);
+    assert!(verified.stderr.contains("this backup has no photos"), "{verified:?}");
 }

@@ -1,5 +1,5 @@
-//! The test kit of `tests` and `chaos`: starts nodes, `clamd`, SeaweedFS and etcd as real processes, and defines the sample
-//! country that they are loaded with.
+//! The test kit of `tests` and `chaos`: starts nodes, `clamd`, SeaweedFS, MinIO and etcd as real processes, and defines
+//! the sample country that they are loaded with.
 //!
 //! Invariant: the kit uses only the product's command line, files and HTTP, and shares no code with it. Every process
 //! dies with the thread that started it, and every wait has a deadline.
@@ -16,6 +16,7 @@ pub mod etcd;
 pub mod flood;
 pub mod form;
 pub mod invitation;
+pub mod minio;
 pub mod node;
 pub mod ports;
 pub mod process;

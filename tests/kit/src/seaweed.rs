@@ -30,6 +30,18 @@ pub fn key(folder: &str, name: &str) -> String {
     format!("2029/{folder}/{}/{name}", name.get(..2).unwrap_or_default())
 }
 
+/// The environment variables for [`URL`] and the access key, at the store with this address.
+pub(crate) fn variables(endpoint: &str) -> Vec<(String, String)> {
+    let variables = [
+        ("RAKIT_BUCKET_URL", URL),
+        ("RAKIT_BUCKET_ENDPOINT", endpoint),
+        ("AWS_ACCESS_KEY_ID", KEY_ID),
+        ("AWS_SECRET_ACCESS_KEY", SECRET),
+        ("AWS_SESSION_TOKEN", ""),
+    ];
+    variables.map(|(name, value)| (name.to_owned(), value.to_owned())).into()
+}
+
 /// A running SeaweedFS. Stops on drop.
 #[derive(Debug)]
 pub struct Seaweed {
@@ -97,15 +109,7 @@ impl Seaweed {
 
     /// The environment variables that make a node use this SeaweedFS.
     pub fn settings(&self) -> Vec<(String, String)> {
-        let endpoint = self.endpoint();
-        let variables = [
-            ("RAKIT_BUCKET_URL", URL),
-            ("RAKIT_BUCKET_ENDPOINT", &endpoint),
-            ("AWS_ACCESS_KEY_ID", KEY_ID),
-            ("AWS_SECRET_ACCESS_KEY", SECRET),
-            ("AWS_SESSION_TOKEN", ""),
-        ];
-        variables.map(|(name, value)| (name.to_owned(), value.to_owned())).into()
+        variables(&self.endpoint())
     }
 
     fn request(&self, method: Method, key: &str) -> RequestBuilder {

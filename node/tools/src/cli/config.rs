@@ -85,7 +85,10 @@ fn check(file: &Path, set: &[String], output: &Output) -> Result<(), Failure> {
 fn findings(settings: &Settings) -> Findings {
     let mut findings = Findings { warnings: settings::misspelt_variables(), ..Findings::default() };
     findings.faults.extend(file_system::check(&settings.node.data).err().map(|failure| failure.to_string()));
-    findings.faults.extend(check_bucket(settings).err().map(|failure| failure.to_string()));
+    match check_bucket(settings) {
+        Ok(warnings) => findings.warnings.extend(warnings),
+        Err(failure) => findings.faults.push(failure.to_string()),
+    }
     if let Some((path, error)) =
         settings.tls.paths().find_map(|path| Some((path, OpenFile::open(path).err()?)))
     {
@@ -112,18 +115,36 @@ fn findings(settings: &Settings) -> Findings {
     findings
 }
 
-/// Tries to write, read and list in the bucket. An edge only lists, because it needs no write permission.
-fn check_bucket(settings: &Settings) -> Result<(), Failure> {
+/// Tries the requests of photos and backups, and returns warnings. An edge only lists, because it needs no write
+/// permission.
+fn check_bucket(settings: &Settings) -> Result<Vec<String>, Failure> {
     if settings.bucket.url.is_empty() {
-        return Ok(());
+        return Ok(Vec::new());
     }
     let is_edge = NodeTls::load(&settings.tls).is_ok_and(|tls| tls.name.edge);
     block_on(async {
         let bucket = node_setup::bucket::connect(&settings.bucket, tokio::runtime::Handle::current())?;
-        bucket
-            .check(!is_edge)
-            .await
-            .map_err(|error| Failure::unavailable(format!("{}: {error}", bucket.url())))
+        let url = bucket.url();
+        let failed = |error| Failure::unavailable(format!("{url}: {error}"));
+        bucket.check(false).await.map_err(failed)?;
+        let mut warnings = Vec::new();
+        if is_edge {
+            return Ok(warnings);
+        }
+        let capabilities = bucket.check_files().await.map_err(failed)?;
+        if !capabilities.can_delete {
+            warnings.push(text!(
+                "{url}: kunci ini tidak dapat menghapus; cukup untuk cadangan, tetapi tidak untuk foto, `backup prune` dan `publish`",
+                "{url}: this key cannot delete; that suits backups, but not photos, `backup prune` or `publish`"
+            ));
+        }
+        if !capabilities.has_ranges {
+            warnings.push(text!(
+                "{url}: permintaan rentang (Range) gagal, jadi unduhan cadangan yang terputus tidak dapat dilanjutkan",
+                "{url}: range requests fail, so an interrupted download of a backup cannot resume"
+            ));
+        }
+        Ok(warnings)
     })
 }
 

@@ -9,7 +9,8 @@ use node_setup::text;
 use store::RocksDisk;
 use store::backup::{BackupDirectory, BackupManifest, Fault, VerifiedBackup};
 
-use super::place::Place;
+use super::catalog::Catalog;
+use super::place::{Archived, Place};
 use super::scratch;
 use crate::data;
 
@@ -27,7 +28,7 @@ pub(super) fn damaged(faults: &[Fault]) -> Failure {
     Failure::failed(text!("cadangan rusak: {lines}", "the backup is damaged: {lines}"))
 }
 
-/// The backups whose manifest is intact, oldest first. Warns about the others.
+/// The backups whose manifest is intact, in the order of their names. Warns about the others.
 pub(super) fn intact(directory: &BackupDirectory<RocksDisk>) -> Result<Vec<String>, Failure> {
     let ids = directory.list().map_err(|error| data::refused(&error))?;
     let (intact, damaged): (Vec<_>, Vec<_>) = ids.into_iter().partition(|id| directory.is_intact(id));
@@ -47,7 +48,13 @@ pub(super) fn manifest(
     id: Option<&str>,
 ) -> Result<BackupManifest, Failure> {
     let ids = directory.list().map_err(|error| data::refused(&error))?;
-    let wanted = id.map(str::to_owned).or_else(|| ids.last().cloned());
+    let wanted = if let Some(id) = id {
+        Some(id.to_owned())
+    } else {
+        let catalog = Catalog::read(directory)?;
+        catalog.warn_of_other_histories();
+        catalog.newest().map(str::to_owned)
+    };
     let Some(id) = wanted.filter(|id| ids.contains(id)) else {
         let shown = dir.display();
         return Err(Failure::precondition(text!(
@@ -66,10 +73,9 @@ pub(super) fn manifest(
 /// Checks every byte and row of a backup, without changing it.
 pub fn check(place: &mut Place, id: Option<&str>) -> Result<BackupCheck, Failure> {
     block_on(place.fetch_manifests())?;
-    let directory =
-        BackupDirectory::open(RocksDisk::new(place.dir())).map_err(|error| data::refused(&error))?;
+    let directory = place.open()?;
     let manifest = manifest(&directory, place.dir(), id)?;
-    block_on(place.fetch_objects(&manifest, None))?;
+    block_on(place.fetch_objects(&manifest, Archived::Fail, None))?;
     let faults = directory.faults(&manifest).map_err(|error| Failure::failed(error.to_string()))?;
     if !faults.is_empty() {
         return Err(damaged(&faults));

@@ -1,6 +1,6 @@
 //! The `rakit backup list` and `rakit backup prune` commands.
 //!
-//! Invariant: nothing is pruned unless every file of the newest readable backup is intact.
+//! Invariant: a backup is pruned only if every file of the newest backup that continues it is intact.
 
 use node_client::operator::block_on;
 use node_client::output::Output;
@@ -11,35 +11,37 @@ use serde_json::{Value, json};
 use store::RocksDisk;
 use store::backup::BackupDirectory;
 
+use super::catalog::{Catalog, Entry};
 use super::check::{damaged, intact, manifest};
 use super::lock::Lock;
-use super::place::{self, Place};
+use super::place::{self, Archived, Place};
 use crate::data;
 
-pub(super) fn list(place: &Place, output: &Output) -> Result<(), Failure> {
+pub(super) fn list(place: &mut Place, output: &Output) -> Result<(), Failure> {
     block_on(place.fetch_manifests())?;
-    let directory =
-        BackupDirectory::open(RocksDisk::new(place.dir())).map_err(|error| data::refused(&error))?;
-    let describe = |id: String| -> (Value, String) {
-        match directory.manifest(&id) {
+    let directory = place.open()?;
+    let describe = |Entry { id, .. }: &Entry| -> (Value, String) {
+        match directory.manifest(id) {
             Err(error) => (json!({"backup": id, "error": error.to_string()}), format!("{id}  {error}")),
             Ok(manifest) => {
                 let (time, bytes) = (api_contract::dto::text::time(manifest.log_time), manifest.size());
                 let (index, revisions) =
                     (manifest.meta.applied.unwrap_or_default().index, manifest.revisions);
-                let value = json!({"backup": id, "log_time": time, "index": index, "revisions": revisions, "bytes": bytes});
+                let epoch = manifest.meta.epoch;
+                let value = json!({
+                    "backup": id, "log_time": time, "epoch": epoch, "index": index, "revisions": revisions, "bytes": bytes,
+                });
                 (
                     value,
                     text!(
-                        "{id}  {time}  {revisions} revisi  {bytes} bita",
-                        "{id}  {time}  {revisions} revisions  {bytes} bytes"
+                        "{id}  {time}  {revisions} revisi  {bytes} bita  epoch {epoch}",
+                        "{id}  {time}  {revisions} revisions  {bytes} bytes  epoch {epoch}"
                     ),
                 )
             }
         }
     };
-    let ids = directory.list().map_err(|error| data::refused(&error))?;
-    let (values, lines): (Vec<_>, Vec<_>) = ids.into_iter().map(describe).unzip();
+    let (values, lines): (Vec<_>, Vec<_>) = Catalog::read(&directory)?.entries().iter().map(describe).unzip();
     output.answer(&json!({"backups": values}), || {
         if lines.is_empty() { text!("belum ada cadangan", "no backups yet") } else { lines.join("\n") }
     });
@@ -54,26 +56,28 @@ struct Pruning {
 }
 
 impl Pruning {
-    async fn plan(place: &mut Place, keep: u32, lock: Option<&mut Lock<'_>>) -> Result<Self, Failure> {
+    async fn plan(place: &mut Place, keep: u32, mut lock: Option<&mut Lock<'_>>) -> Result<Self, Failure> {
         place.fetch_manifests().await?;
         // Open read-only first, because opening for writing would create a missing directory.
-        let opened = BackupDirectory::open(RocksDisk::new(place.dir()))
-            .and_then(|_| BackupDirectory::open_or_create(RocksDisk::new(place.dir())));
+        place.open()?;
+        let opened = BackupDirectory::open_or_create(RocksDisk::new(place.dir()));
         let directory = opened.map_err(|error| data::refused(&error))?;
-        // Damaged backups do not count towards `keep`. They are removed once they are older than all kept ones.
-        let intact = intact(&directory)?;
-        let oldest = intact.iter().rev().take(usize::try_from(keep).unwrap_or(usize::MAX)).next_back();
-        let all = directory.list().map_err(|error| data::refused(&error))?;
-        let (removed, kept): (Vec<_>, Vec<_>) = all.into_iter().partition(|id| Some(id) < oldest);
-        if !removed.is_empty() {
-            let newest = manifest(&directory, place.dir(), intact.last().map(String::as_str))?;
-            place.fetch_objects(&newest, lock).await?;
+        // Only for its warnings.
+        intact(&directory)?;
+        let catalog = Catalog::read(&directory)?;
+        let keep = usize::try_from(keep).unwrap_or(usize::MAX);
+        let (removed, kept): (Vec<_>, Vec<_>) =
+            catalog.entries().iter().partition(|entry| catalog.is_continued(entry, keep));
+        for id in catalog.heads_of(&removed) {
+            let newest = manifest(&directory, place.dir(), Some(id))?;
+            place.fetch_objects(&newest, Archived::Fail, lock.as_deref_mut()).await?;
             let faults = directory.faults(&newest).map_err(|error| data::refused(&error))?;
             if !faults.is_empty() {
                 return Err(damaged(&faults));
             }
         }
-        Ok(Self { directory, removed, kept })
+        let ids = |entries: Vec<&Entry>| entries.into_iter().map(|entry| entry.id.clone()).collect();
+        Ok(Self { directory, removed: ids(removed), kept: ids(kept) })
     }
 }
 
@@ -88,7 +92,7 @@ pub(super) fn prune(place: &mut Place, keep: u32, dry_run: bool, output: &Output
             };
             return Ok((plan, freed.map_err(|error| data::refused(&error))?));
         };
-        if bucket.size(place::FORMAT).await?.is_none() {
+        if bucket.size(place::FORMAT).await?.is_none() && place::list_manifests(bucket).await?.is_empty() {
             let url = bucket.url();
             return Err(Failure::precondition(text!(
                 "{url} tidak memuat cadangan",

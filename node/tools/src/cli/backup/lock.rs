@@ -2,12 +2,21 @@
 //!
 //! Invariant: a command writes its own lock object before it lists the other lock objects. If two commands race, at
 //! least one therefore sees the other's lock. This avoids conditional writes, which some object stores lack.
+//!
+//! A lock object holds `1` and a newline. A key that cannot delete releases its lock by making the object empty.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use bucket::Bucket;
+use bytes::Bytes;
 use cluster::{Clock as _, SystemClock};
-use node_client::transfer::upload;
 use node_setup::failure::Failure;
+use node_setup::messages::print_error;
+use node_setup::shutdown::Signals;
 use node_setup::text;
+use signal_hook::consts::{SIGINT, SIGTERM};
 
 use crate::cli::recover::attachments::is_hexadecimal;
 
@@ -17,6 +26,11 @@ const STALE_S: i64 = 30 * 60;
 /// The holder fails if it has not renewed the lock for this long. Shorter than `STALE_S`.
 const HELD_MS_MAX: u64 = 20 * 60_000;
 const RENEWAL_MS: u64 = 60_000;
+const HELD: &[u8] = b"1\n";
+/// Old locks that one command removes. More would take so long that its own lock could expire.
+const REMOVALS_MAX: usize = 1_000;
+/// Longest wait for the release after a signal. systemd kills a command 90 s after its SIGTERM.
+const RELEASE_AFTER_SIGNAL_MAX: Duration = Duration::from_mins(1);
 
 pub(super) struct Lock<'a> {
     bucket: &'a Bucket,
@@ -26,41 +40,83 @@ pub(super) struct Lock<'a> {
 }
 
 impl<'a> Lock<'a> {
-    /// Runs `work` while no other command changes these backups.
+    /// Runs `work` while no other command changes these backups. SIGINT and SIGTERM cancel `work` and release the
+    /// lock. A process calls this once: afterwards, those signals end it at once.
     pub(super) async fn hold<T>(
         bucket: &'a Bucket,
         work: impl AsyncFnOnce(&mut Self) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
         let key = format!("{LOCKS}/{}", uuid::Uuid::new_v4().simple());
         let mut lock = Self { bucket, key, renewed_ms: SystemClock.now().0 };
-        let done = match lock.acquire().await {
-            Ok(()) => work(&mut lock).await,
-            Err(failure) => Err(failure),
+        let mut signals = Signals::listen()?;
+        // Tokio never removes its signal handlers, so later steps of the command would ignore the signals.
+        let is_released = Arc::new(AtomicBool::new(false));
+        for signal in [SIGINT, SIGTERM] {
+            signal_hook::flag::register_conditional_default(signal, Arc::clone(&is_released))
+                .map_err(|error| Failure::failed(error.to_string()))?;
+        }
+        let locked = async {
+            let done = match lock.acquire().await {
+                Ok(()) => work(&mut lock).await,
+                Err(failure) => Err(failure),
+            };
+            (done, lock.release().await)
         };
-        // Best effort: a lock that is not removed expires.
-        drop(bucket.remove(&lock.key).await);
+        let ended = tokio::select! {
+            biased;
+            signal = signals.next() => Err(signal),
+            ended = Box::pin(locked) => Ok(ended),
+        };
+        let (done, is_free) = match ended {
+            Ok(ended) => ended,
+            Err(signal) => {
+                let stopped = Failure::unavailable(text!(
+                    "dihentikan oleh {signal}; jalankan lagi",
+                    "stopped by {signal}; run it again"
+                ));
+                let released = tokio::time::timeout(RELEASE_AFTER_SIGNAL_MAX, lock.release()).await;
+                (Err(stopped), released.unwrap_or(false))
+            }
+        };
+        is_released.store(true, Ordering::SeqCst);
+        if !is_free {
+            let key = &lock.key;
+            print_error(&text!(
+                "peringatan: kunci {key} mungkin tertinggal; kunci itu habis sesudah 30 menit",
+                "warning: the lock {key} may be left behind; it expires after 30 minutes"
+            ));
+        }
         done
     }
 
+    /// Returns whether the lock is released.
+    async fn release(&self) -> bool {
+        self.bucket.remove(&self.key).await.is_ok()
+            || self.bucket.upload_bytes(&self.key, Bytes::new()).await.is_ok()
+    }
+
     async fn acquire(&self) -> Result<(), Failure> {
-        upload(self.bucket, &self.key, b"1\n".as_slice()).await?;
+        self.bucket.upload_bytes(&self.key, HELD.into()).await?;
         let locks = self.bucket.entries(&format!("{LOCKS}/")).await?.files.into_iter();
         // Ignore files that are not named like locks: other programs may use the same folder.
         let locks = locks.filter(|file| is_hexadecimal(&file.name, 32));
-        let (own, others): (Vec<_>, Vec<_>) = locks
-            .map(|file| (format!("{LOCKS}/{}", file.name), file.written_s))
-            .partition(|(key, _)| *key == self.key);
+        let (own, others): (Vec<_>, Vec<_>) =
+            locks.map(|file| (format!("{LOCKS}/{}", file.name), file)).partition(|(key, _)| *key == self.key);
         let unlisted =
             || text!("penyimpanan tidak mendaftar objek baru", "the store does not list a new object");
-        let (_, now_s) = own.first().ok_or_else(|| Failure::unavailable(unlisted()))?;
-        for (key, written_s) in others {
-            if now_s - written_s < STALE_S {
-                return Err(Failure::precondition(text!(
-                    "`rakit backup` lain sedang berjalan; bila sudah mati, tunggu 30 menit atau hapus {key}",
-                    "another `rakit backup` is running; if it was killed, wait 30 minutes or delete {key}"
-                )));
+        let (_, own) = own.first().ok_or_else(|| Failure::unavailable(unlisted()))?;
+        let held = others.iter().find(|(_, file)| file.size > 0 && own.written_s - file.written_s < STALE_S);
+        if let Some((key, _)) = held {
+            return Err(Failure::precondition(text!(
+                "`rakit backup` lain sedang berjalan; bila sudah mati, tunggu 30 menit atau hapus {key}",
+                "another `rakit backup` is running; if it was killed, wait 30 minutes or delete {key}"
+            )));
+        }
+        for (key, _) in others.iter().take(REMOVALS_MAX) {
+            // Released and expired locks do no harm, so a key that cannot delete leaves them.
+            if self.bucket.remove(key).await.is_err() {
+                break;
             }
-            self.bucket.remove(&key).await?;
         }
         Ok(())
     }
@@ -76,7 +132,7 @@ impl<'a> Lock<'a> {
             )));
         }
         if age_ms > RENEWAL_MS {
-            upload(self.bucket, &self.key, b"1\n".as_slice()).await?;
+            self.bucket.upload_bytes(&self.key, HELD.into()).await?;
             self.renewed_ms = now_ms;
         }
         Ok(())

@@ -3,6 +3,7 @@
 //! Invariant: a backup is reported as complete only after every byte was read back from disk.
 
 pub(crate) mod attachments;
+mod catalog;
 mod check;
 mod list;
 mod lock;
@@ -60,8 +61,8 @@ enum Verb {
         /// | Direktori cadangan, atau alamat S3
         #[arg(value_name = "DIR")]
         dir: PathBuf,
-        /// Number of backups to keep
-        /// | Banyaknya cadangan yang disimpan
+        /// Number of backups to keep of each epoch
+        /// | Banyaknya cadangan yang disimpan dari setiap epoch
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
         keep: u32,
         /// Say what would be removed, and remove nothing

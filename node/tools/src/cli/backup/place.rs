@@ -7,14 +7,19 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use bucket::{Bucket, ListedFile};
-use node_client::transfer::{bucket_address, download, on_disk, upload_file};
+use node_client::transfer::{
+    archived, bucket_address, download, download_unless_archived, on_disk, upload_file,
+};
 use node_setup::failure::Failure;
+use node_setup::messages::print_error;
 use node_setup::{settings, text};
-use store::backup::{BackupManifest, BackupObject};
+use store::RocksDisk;
+use store::backup::{BACKUP_FORMAT, BackupDirectory, BackupManifest, BackupObject};
 use tally::ids::hex;
 
 use super::lock::{LOCKS, Lock};
 use super::scratch;
+use crate::data;
 
 pub(super) const FORMAT: &str = "FORMAT";
 /// Size limit for a downloaded manifest. A larger one is truncated, and then counts as damaged.
@@ -27,6 +32,16 @@ pub struct Place {
     remote: Option<(settings::Bucket, tempfile::TempDir)>,
     /// Hashes of the objects that were downloaded from the bucket and found intact.
     intact: BTreeSet<[u8; 32]>,
+    /// Whether the bucket has returned its `FORMAT`.
+    has_format: bool,
+}
+
+/// What to do about an object that the store has archived.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(super) enum Archived {
+    Fail,
+    /// Treat it as missing, because a node has the file.
+    Skip,
 }
 
 fn object_key(object: &BackupObject) -> String {
@@ -39,7 +54,7 @@ fn manifest_keys(id: &str) -> [String; 2] {
 }
 
 /// Lists the manifests and their checksum files, and ignores other files.
-async fn list_manifests(bucket: &Bucket) -> Result<Vec<ListedFile>, Failure> {
+pub(super) async fn list_manifests(bucket: &Bucket) -> Result<Vec<ListedFile>, Failure> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
     let mut files = bucket.entries("backups/").await?.files;
     files.retain(|file| {
@@ -63,7 +78,12 @@ impl Place {
             .map(node_setup::bucket::settings_for)
             .transpose()?
             .map(|settings| scratch::create().map(|scratch| (settings, scratch)));
-        let mut place = Self { name: name.to_owned(), remote: remote.transpose()?, intact: BTreeSet::new() };
+        let mut place = Self {
+            name: name.to_owned(),
+            remote: remote.transpose()?,
+            intact: BTreeSet::new(),
+            has_format: false,
+        };
         command(&mut place).map_err(|Failure { exit, text }| Failure {
             exit,
             text: text.replace(&place.dir().display().to_string(), &name.display().to_string()),
@@ -76,30 +96,67 @@ impl Place {
 
     /// A bucket client on the current Tokio runtime; `None` if the backups are in a directory.
     pub(super) fn bucket(&self) -> Result<Option<Bucket>, Failure> {
-        let connect = |settings| node_setup::bucket::connect(settings, tokio::runtime::Handle::current());
-        self.remote.as_ref().map(|(settings, _)| connect(settings)).transpose()
+        self.remote.as_ref().map(|(settings, _)| node_setup::bucket::connect_command(settings)).transpose()
     }
 
-    /// Copies the list of backups from the bucket.
-    pub(super) async fn fetch_manifests(&self) -> Result<(), Failure> {
+    /// Opens the backups for reading. Those in a bucket need [`Self::fetch_manifests`] first.
+    pub(super) fn open(&self) -> Result<BackupDirectory<RocksDisk>, Failure> {
+        self.require_format()?;
+        BackupDirectory::open(RocksDisk::new(self.dir())).map_err(|error| data::refused(&error))
+    }
+
+    /// Fails with the remedy if a directory has backups but no `FORMAT`, like a copy of a bucket that lost it.
+    pub(super) fn require_format(&self) -> Result<(), Failure> {
+        let format = self.dir().join(FORMAT);
+        let mut files = std::fs::read_dir(self.dir().join("backups")).into_iter().flatten().flatten();
+        if format.exists() || !files.any(|file| file.path().extension().is_some_and(|end| end == "manifest"))
+        {
+            return Ok(());
+        }
+        let shown = format.display();
+        Err(Failure::precondition(text!(
+            "{shown} tidak ada; buat berkas itu dengan satu baris: rakit backup format {BACKUP_FORMAT}",
+            "{shown} is missing; create that file with the one line: rakit backup format {BACKUP_FORMAT}"
+        )))
+    }
+
+    /// Copies the list of backups from the bucket. An archived manifest stays empty, and so counts as damaged.
+    pub(super) async fn fetch_manifests(&mut self) -> Result<(), Failure> {
         let Some(bucket) = self.bucket()? else { return Ok(()) };
+        let url = bucket.url();
         let top = bucket.entries("").await?;
-        let Some(format) = top.files.iter().find(|file| file.name == FORMAT) else {
-            if top.files.is_empty() && top.folders.iter().all(|folder| folder == LOCKS) {
-                return Ok(());
+        // A key that cannot delete leaves its locks and the test files of `rakit config check`.
+        if top.files.is_empty() && top.folders.iter().all(|folder| folder == LOCKS || folder == "check") {
+            return Ok(());
+        }
+        // This writes a `FORMAT`, for a bucket that has lost its own.
+        let opened = BackupDirectory::open_or_create(RocksDisk::new(self.dir()));
+        let directory = opened.map_err(|error| data::refused(&error))?;
+        for file in list_manifests(&bucket).await? {
+            let key = format!("backups/{}", file.name);
+            let size = file.size.min(MANIFEST_BYTES_MAX);
+            if download_unless_archived(&bucket, &key, size, self.dir()).await?.is_none() {
+                print_error(&archived(&bucket, &key).text);
             }
-            let url = bucket.url();
+        }
+        if let Some(format) = top.files.iter().find(|file| file.name == FORMAT) {
+            let copy = scratch::create()?;
+            let size = format.size.min(MANIFEST_BYTES_MAX);
+            self.has_format = download_unless_archived(&bucket, FORMAT, size, copy.path()).await?.is_some();
+            if self.has_format {
+                let copied = std::fs::copy(copy.path().join(FORMAT), self.dir().join(FORMAT));
+                return copied.map(drop).map_err(|error| on_disk(&error));
+            }
+        } else if !directory.list().unwrap_or_default().iter().any(|id| directory.manifest(id).is_ok()) {
             return Err(Failure::precondition(text!(
                 "{url} tidak kosong dan tidak memuat cadangan; pilih awalan lain",
                 "{url} is not empty and holds no backups; choose another prefix"
             )));
-        };
-        download(&bucket, FORMAT, format.size.min(MANIFEST_BYTES_MAX), self.dir()).await?;
-        std::fs::create_dir_all(self.dir().join("backups")).map_err(|error| on_disk(&error))?;
-        for file in list_manifests(&bucket).await? {
-            let key = format!("backups/{}", file.name);
-            download(&bucket, &key, file.size.min(MANIFEST_BYTES_MAX), self.dir()).await?;
         }
+        print_error(&text!(
+            "peringatan: {url}/{FORMAT} tidak ada atau diarsipkan, dan cadangan berikutnya menulisnya lagi; hapus aturan lifecycle yang menghapus atau mengarsipkan objek di sini",
+            "warning: {url}/{FORMAT} is missing or archived, and the next backup writes it again; remove any lifecycle rule that expires or archives objects here"
+        ));
         Ok(())
     }
 
@@ -107,6 +164,7 @@ impl Place {
     pub(super) async fn fetch_objects(
         &mut self,
         manifest: &BackupManifest,
+        if_archived: Archived,
         mut lock: Option<&mut Lock<'_>>,
     ) -> Result<(), Failure> {
         let Some(bucket) = self.bucket()? else { return Ok(()) };
@@ -115,12 +173,17 @@ impl Place {
                 lock.renew().await?;
             }
             let key = object_key(object);
-            if !self.intact.contains(&object.sha256)
-                && let Some(size) = bucket.size(&key).await?
-                && download(&bucket, &key, size.min(object.size.saturating_add(1)), self.dir()).await?
-                    == object.sha256
-            {
-                self.intact.insert(object.sha256);
+            if self.intact.contains(&object.sha256) {
+                continue;
+            }
+            let Some(size) = bucket.size(&key).await? else { continue };
+            let size = size.min(object.size.saturating_add(1));
+            match download_unless_archived(&bucket, &key, size, self.dir()).await? {
+                Some(sha256) if sha256 == object.sha256 => {
+                    self.intact.insert(sha256);
+                }
+                None if if_archived == Archived::Fail => return Err(archived(&bucket, &key)),
+                Some(_) | None => {}
             }
         }
         Ok(())
@@ -137,7 +200,7 @@ impl Place {
             if list_manifests(bucket).await?.iter().any(is_new) {
                 return Err(overtaken());
             }
-            if bucket.size(FORMAT).await?.is_none() {
+            if !self.has_format {
                 upload_file(bucket, FORMAT, self.dir()).await?;
             }
             for object in &manifest.objects {
@@ -151,6 +214,7 @@ impl Place {
             lock.renew().await?;
             let Some(size) = bucket.size(&listing).await? else {
                 upload_file(bucket, &checksum, self.dir()).await?;
+                lock.renew().await?;
                 return upload_file(bucket, &listing, self.dir()).await;
             };
             if download(bucket, &listing, size.min(MANIFEST_BYTES_MAX), self.dir()).await?
@@ -173,8 +237,7 @@ pub(super) async fn remove(
     needed: Option<BTreeSet<String>>,
 ) -> Result<Option<u64>, Failure> {
     for key in ids.iter().flat_map(|id| manifest_keys(id).into_iter().rev()) {
-        lock.renew().await?;
-        bucket.remove(&key).await?;
+        remove_object(bucket, lock, &key).await?;
     }
     let Some(needed) = needed else { return Ok(None) };
     let mut freed_bytes = 0_u64;
@@ -182,11 +245,22 @@ pub(super) async fn remove(
         for file in bucket.entries(&format!("objects/{shard}/")).await?.files {
             let key = format!("objects/{shard}/{}", file.name);
             if store::attachments::parse_name(&file.name).is_some() && !needed.contains(&key) {
-                lock.renew().await?;
-                bucket.remove(&key).await?;
+                remove_object(bucket, lock, &key).await?;
                 freed_bytes = freed_bytes.saturating_add(file.size);
             }
         }
     }
     Ok(Some(freed_bytes))
+}
+
+async fn remove_object(bucket: &Bucket, lock: &mut Lock<'_>, key: &str) -> Result<(), Failure> {
+    lock.renew().await?;
+    if bucket.remove_if_allowed(key).await? {
+        return Ok(());
+    }
+    let url = bucket.url();
+    Err(Failure::precondition(text!(
+        "{url}/{key}: penyimpanan menolak penghapusan; jalankan `prune` dengan kunci yang boleh menghapus",
+        "{url}/{key}: the store refuses to delete it; run `prune` with a key that may delete"
+    )))
 }

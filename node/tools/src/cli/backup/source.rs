@@ -7,6 +7,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api_contract::client::Transport as _;
+use api_contract::dto::epochs::Epochs;
+use api_contract::dto::text::parse_time;
 use bytes::Bytes;
 use http::header::{CONTENT_RANGE, RANGE};
 use http::{Request, Response, StatusCode};
@@ -17,10 +19,10 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use store::RocksDisk;
 use store::backup::{BackupDirectory, BackupManifest, BackupObject, ObjectProgress};
-use tally::ids::hex;
+use tally::ids::{LogTime, hex};
 use tally::units;
 
-use super::place::Place;
+use super::place::{Archived, Place};
 
 /// Timeout of one request; longer than the node's own deadline.
 const ANSWER_MAX: Duration = Duration::from_secs(40);
@@ -109,6 +111,20 @@ impl Source {
         self.offer().await
     }
 
+    /// When a recovery or restore began `epoch`. `None` for the first epoch, and if the node cannot tell.
+    pub(super) async fn start_of(&self, epoch: u64) -> Option<LogTime> {
+        let answer = self.get("/api/v1/cluster/epochs", None).await.ok()?;
+        let Epochs { epochs } = serde_json::from_slice(answer.body()).ok()?;
+        parse_time(&epochs.iter().find(|record| record.epoch == epoch)?.at)
+    }
+
+    /// The bucket that holds the cluster's photos. `None` if the nodes do, and if the node cannot tell.
+    pub(super) async fn photo_bucket(&self) -> Option<String> {
+        let answer = self.get("/api/v1/attachments/storage", None).await.ok()?;
+        let status: serde_json::Value = serde_json::from_slice(answer.body()).ok()?;
+        status.get("url")?.as_str().map(str::to_owned)
+    }
+
     async fn offer(&self) -> Result<Backup, Failure> {
         let (base, query) = (&self.base, if self.may_be_stale { "?stale=allow" } else { "" });
         let began = Instant::now();
@@ -156,7 +172,7 @@ impl Source {
         let mut fetched = 0;
         // If the node restarts, it offers a new backup and the loop begins again. Files already fetched are kept.
         for _ in 0..ATTEMPTS_MAX {
-            place.fetch_objects(&backup.manifest, None).await?;
+            place.fetch_objects(&backup.manifest, Archived::Skip, None).await?;
             directory.begin(&backup.manifest).map_err(|error| disk_failure(&error))?;
             match self.fetch_objects(directory, &backup.manifest, &mut fetched).await {
                 Ok(()) => {

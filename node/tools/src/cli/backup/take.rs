@@ -15,6 +15,7 @@ use store::RocksDisk;
 use store::backup::BackupDirectory;
 use tally::ids::{NodeId, hex};
 
+use super::catalog::{Catalog, Position};
 use super::place::Place;
 use super::source::{Backup, Freshness, Source};
 use crate::data;
@@ -35,6 +36,7 @@ pub(super) fn run(
         )));
     }
     block_on(place.fetch_manifests())?;
+    place.require_format()?;
     let dir = place.dir();
     // Owner only: backups contain password hashes.
     node_setup::durable::create_directory(dir)
@@ -43,11 +45,17 @@ pub(super) fn run(
     let mut directory = opened.map_err(|error| data::refused(&error))?;
     let newest = super::check::intact(&directory)?.pop().map(|id| directory.manifest(&id)).transpose();
     let cluster = newest.map_err(|error| data::refused(&error))?.map(|newest| newest.meta.cluster);
-    let (Backup { manifest, freshness }, fetched) = block_on(async {
+    let catalog = Catalog::read(&directory)?;
+    let ((Backup { manifest, freshness }, fetched), photo_bucket) = block_on(async {
         let (source, backup) = choose(&directory, operator, may_be_stale, output).await?;
         refuse_other_cluster(cluster, backup.manifest.meta.cluster)?;
-        source.fetch(place, &mut directory, backup).await
+        let offered = Position::of(&backup.manifest);
+        let began = if offered.epoch > 1 { source.start_of(offered.epoch).await } else { None };
+        refuse_clone(catalog.rival_of(offered, began))?;
+        let photo_bucket = if photos.is_some() { source.photo_bucket().await } else { None };
+        Ok((source.fetch(place, &mut directory, backup).await?, photo_bucket))
     })?;
+    Catalog::read(&directory)?.warn_of_other_histories();
     // Copy the state first and the attachments second, so that every attachment that the state references is on disk.
     let photos = photos.map(|data| super::attachments::back_up(data, place, output)).transpose()?;
     let (id, size, time) = (&manifest.id, manifest.size(), api_contract::dto::text::time(manifest.log_time));
@@ -59,6 +67,12 @@ pub(super) fn run(
     });
     if let Some(photos) = photos {
         output.note(&text!("foto baru yang disalin: {photos}", "new photos copied: {photos}"));
+    }
+    if let Some(url) = photo_bucket {
+        print_error(&text!(
+            "peringatan: foto di {url} tidak masuk cadangan; replikasikan bucket itu ke lokasi lain",
+            "warning: the photos in {url} are in no backup; replicate that bucket to another site"
+        ));
     }
     match freshness {
         Freshness::Current => {}
@@ -128,5 +142,13 @@ fn refuse_other_cluster(stored: Option<[u8; 16]>, offered: [u8; 16]) -> Result<(
     Err(Failure::precondition(text!(
         "direktori ini memuat cadangan klaster {expected}, bukan {found}; pilih direktori lain, atau pindahkan isinya sesudah `rakit restore`",
         "this directory holds backups of cluster {expected}, not of {found}; choose another one, or move its contents away after `rakit restore`"
+    )))
+}
+
+fn refuse_clone(rival: Option<&str>) -> Result<(), Failure> {
+    let Some(id) = rival else { return Ok(()) };
+    Err(Failure::precondition(text!(
+        "cadangan {id} di sini berasal dari klaster yang berjalan bersamaan dengan klaster ini, jadi salah satunya klon; pilih direktori lain",
+        "backup {id} here is from a cluster that ran at the same time as this one, so one of them is a clone; choose another directory"
     )))
 }

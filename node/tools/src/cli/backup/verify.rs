@@ -14,6 +14,12 @@ use super::place::Place;
 pub(super) fn run(place: &mut Place, id: Option<&str>, output: &Output) -> Result<(), Failure> {
     let checked = check(place, id)?;
     let photos = super::attachments::for_all(place, super::attachments::verify)?;
+    if photos == 0 {
+        output.note(&text!(
+            "cadangan ini tanpa foto: foto di simpul perlu `backup --photos`, dan foto di bucket tidak pernah masuk cadangan",
+            "this backup has no photos: those on nodes need `backup --photos`, and those in a bucket are in no backup"
+        ));
+    }
     let value = describe(&checked.verified, photos);
     output
         .answer(&value, || summary_line(&checked.verified) + &text!(", {photos} foto", ", {photos} photos"));
