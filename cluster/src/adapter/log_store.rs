@@ -89,7 +89,16 @@ impl<E: Engine> RaftLogStorage<TypeConfig> for LogStore<E> {
     }
 
     async fn save_committed(&mut self, committed: Option<RaftLogId>) -> io::Result<()> {
-        self.0.save_committed(committed.map(store_log_id)).map_err(io::Error::other)
+        let committed = committed.map(store_log_id);
+        // openraft keeps an earlier leader's commit position, and assumes that every later leader has that entry.
+        if let Some((lost, _)) = committed.zip(self.0.state().last).filter(|(id, last)| id.contradicts(*last))
+        {
+            return Err(io::Error::other(format!(
+                "entry {} was committed, and the new leader lacks it: follow docs/operating/rolled-back.md",
+                lost.index
+            )));
+        }
+        self.0.save_committed(committed).map_err(io::Error::other)
     }
 
     async fn read_committed(&mut self) -> io::Result<Option<RaftLogId>> {
