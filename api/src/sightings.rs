@@ -58,8 +58,10 @@ impl Sightings {
             !std::mem::replace(&mut table.writer_running, true)
         };
         if first {
-            let (sightings, commands) = (self.clone(), Arc::clone(commands));
-            tokio::spawn(async move { sightings.write_all(commands.as_ref()).await });
+            let write = |(sightings, commands): (Self, Arc<dyn Commands>)| async move {
+                sightings.write_all(commands.as_ref()).await;
+            };
+            tokio::spawn(api_http::supervise("audit log", (self.clone(), Arc::clone(commands)), write));
         }
     }
 

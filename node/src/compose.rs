@@ -10,9 +10,9 @@ use std::net::TcpListener;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api_http::{Accept, Limits, Plain, Ready, Server, ThreadStart, on_threads};
+use api_http::{Accept, Limits, Plain, Ready, Server, ThreadStart, on_threads, supervise};
 use api_reads::ports::{Diagnostics, Ports, Scratch};
-use api_site::publisher::Front;
+use api_site::publisher::{Front, Publisher};
 use cluster::{Cluster, Timers};
 use node_setup::failure::Failure;
 use node_setup::founding::Founding;
@@ -30,10 +30,13 @@ use crate::gateway::Gateway;
 use crate::listeners::{NodeSockets, serve_peers};
 use crate::peers::PeerDialer;
 use crate::scratch::ScratchFolder;
+use crate::signer::Signer;
 use crate::telemetry::LogControl;
 
 /// At shutdown, the `officer` and `public` listeners wait at most this long for the `ops` listener to close first.
 const OPS_FIRST_MAX: Duration = Duration::from_millis(500);
+/// Interval between checks that every listener still runs.
+const LISTENERS_INTERVAL: Duration = Duration::from_secs(1);
 /// Raft and the peer connections share one thread per this many cores, up to `RAFT_THREADS_MAX` threads. Their tasks
 /// are short, because flushing and applying have their own threads. With few cores, a second thread costs more than it
 /// gains: its wake-ups take a fifth of a write's CPU time.
@@ -176,7 +179,7 @@ pub fn start(
     configuration.attachment_rates.pull_bytes_per_s = settings.attachments.pull_bytes_per_second;
     configuration.attachment_rates.scrub_bytes_per_s = settings.attachments.scrub_bytes_per_second;
     env!("CARGO_PKG_VERSION").clone_into(&mut configuration.release);
-    let dialer = Arc::new(PeerDialer::new(Arc::clone(tls)));
+    let dialer = Arc::new(PeerDialer::new(Arc::clone(tls)).with_overrides(&settings.listeners.peer));
     let started = runtimes.raft.block_on(Cluster::start(configuration, log, machine, dialer));
     let cluster = started.map_err(|error| Failure::precondition(error.to_string()))?;
     let attachments =
@@ -192,12 +195,18 @@ pub fn start(
         cluster.clone(),
         stop_peers,
     ));
-    runtimes.raft.spawn(duties::recover(cluster.clone(), settings.listeners.peer.advertised.clone()));
-    runtimes.officer.spawn(duties::watch_certificates(Arc::clone(tls), cluster.clone()));
-    runtimes.officer.spawn(gateway.signer().sign_tree());
-    runtimes.totals.spawn(gateway.signer().sign_totals(stop.clone()));
+    let advertised = settings.listeners.peer.advertised.clone();
+    let recover = move |cluster| duties::recover(cluster, advertised.clone());
+    runtimes.raft.spawn(supervise("recovery", cluster.clone(), recover));
+    let watch = |(tls, cluster)| duties::watch_certificates(tls, cluster);
+    runtimes.officer.spawn(supervise("certificates", (Arc::clone(tls), cluster.clone()), watch));
+    runtimes.officer.spawn(supervise("checkpoints", gateway.signer(), Signer::sign_tree));
+    let sign_totals = |(signer, stop)| Signer::sign_totals(signer, stop);
+    runtimes.totals.spawn(supervise("totals", (gateway.signer(), stop.clone()), sign_totals));
     if let Some(founding) = founding {
-        runtimes.raft.spawn(duties::found_cluster(cluster.clone(), founding, settings.node.data.clone()));
+        let data = settings.node.data.clone();
+        let found = move |cluster| duties::found_cluster(cluster, founding.clone(), data.clone());
+        runtimes.raft.spawn(supervise("founding", cluster.clone(), found));
     }
     let listeners = Listeners {
         settings,
@@ -255,10 +264,20 @@ impl Listeners<'_> {
             uploads_max: crate::descriptors::uploads_max(self.settings),
         };
         let api = api::Api::new(ports, Arc::clone(&publisher), settings);
-        runtimes.publisher.spawn(Arc::clone(&publisher).run(stopped(self.stop.clone())));
-        runtimes.publisher.spawn(api.read_names());
+        let publish = |(publisher, stop)| Publisher::run(publisher, stopped(stop));
+        runtimes.publisher.spawn(supervise(
+            "publisher",
+            (Arc::clone(&publisher), self.stop.clone()),
+            publish,
+        ));
+        runtimes
+            .publisher
+            .spawn(supervise("search index", api.clone(), |api| async move { api.read_names().await }));
+        // This task restarts itself, without loading the saved trends again.
         runtimes.publisher.spawn(api.keep_trends(gateway));
-        runtimes.ops.spawn(api.keep_history());
+        runtimes
+            .ops
+            .spawn(supervise("console history", api.clone(), |api| async move { api.keep_history().await }));
         let limits = &self.settings.limits;
         let limited = self.limited(Limits::public(), limits.public_connections);
         let routes = api::public_router(&api);
@@ -311,6 +330,13 @@ impl Listeners<'_> {
 }
 
 impl RunningNode {
+    /// Waits until a listener ends by an error or a panic, and returns its name. Its socket is closed, so only a
+    /// restart of the process helps.
+    pub async fn ended_listener(&self) -> &'static str {
+        let servers = self.servers.iter().map(|(name, task)| (*name, task));
+        first_ended(&servers.chain([("ops", &self.ops), ("peer", &self.peers)]).collect::<Vec<_>>()).await
+    }
+
     /// Graceful shutdown: reports not ready, transfers leadership, finishes requests and flushes the state. The ops
     /// listener closes first, so that waiting for ops requests adds no downtime for officers and the public.
     pub async fn stop(mut self) -> Result<(), Failure> {
@@ -335,13 +361,23 @@ impl RunningNode {
         }
         log_closed("ops", if let Ok(ended) = ops { ended } else { self.ops.await });
         self.stopping_peers.send_replace(true);
-        if let Err(error) = self.peers.await {
+        if let Err(error) = self.peers.await.map_err(io::Error::other).flatten() {
             tracing::warn!(%error, "the peer listener did not stop cleanly");
         }
         self.cluster.wait_quiet().await;
         let flushed = self.cluster.shutdown().await;
         tracing::info!("stopped");
         flushed.map_err(|error| Failure::precondition(error.to_string()))
+    }
+}
+
+async fn first_ended<T>(tasks: &[(&'static str, &JoinHandle<T>)]) -> &'static str {
+    // Poll, because `stop` must still be able to await each task's result.
+    loop {
+        if let Some((name, _)) = tasks.iter().find(|(_, task)| task.is_finished()) {
+            return name;
+        }
+        tokio::time::sleep(LISTENERS_INTERVAL).await;
     }
 }
 
@@ -355,4 +391,16 @@ fn log_closed(listener: &str, ended: Result<io::Result<()>, JoinError>) {
 async fn stopped(mut stop: watch::Receiver<bool>) {
     // A dropped sender also means stop.
     drop(stop.wait_for(|stop| *stop).await);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn listener_that_panics_is_noticed() {
+        let running = tokio::spawn(std::future::pending::<()>());
+        let broken = tokio::spawn(async { panic!("test") });
+        assert_eq!(first_ended(&[("public", &running), ("officer", &broken)]).await, "officer");
+    }
 }

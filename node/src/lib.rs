@@ -12,6 +12,7 @@ pub mod fuzzing;
 pub mod gateway;
 pub mod inherited;
 pub mod listeners;
+pub mod panics;
 mod peers;
 pub mod process;
 pub mod scanner;

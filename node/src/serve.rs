@@ -17,7 +17,7 @@ use crate::inherited::InheritedSockets;
 use crate::listeners::NodeSockets;
 use crate::telemetry::{self, LogControl};
 use crate::waiting::{Halt, Waiter};
-use crate::{data, descriptors, duties, supervisor};
+use crate::{data, descriptors, duties, panics, supervisor};
 
 pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
     // Call this before any thread starts, because it changes the environment.
@@ -30,6 +30,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
         Err(halt) => return halted(halt),
     };
     let (traces, log) = telemetry::install(&settings)?;
+    panics::install_hook();
     waiter.logging = true;
     for finding in settings::misspelt_variables() {
         tracing::warn!(finding, "check the environment");
@@ -132,6 +133,15 @@ fn serve(running: RunningNode, mut signals: Signals, runtimes: &Runtimes) -> Res
                 Err(Failure::precondition(text!(
                     "{file} terhapus dari direktori data; ganti simpul ini, atau jalankan `rakit recover plan` bila mayoritas terkena",
                     "{file} was deleted from the data directory; replace this node, or run `rakit recover plan` if a majority is affected"
+                )))
+            }
+            listener = running.ended_listener() => {
+                tracing::error!(listener, "a listener ended; stopping, so that the service manager restarts the node");
+                supervisor::stopping();
+                running.stop().await?;
+                Err(Failure::failed(text!(
+                    "listener {listener} berhenti; lihat catatan di atas, lalu jalankan lagi simpul ini",
+                    "the {listener} listener ended; see the log above, then start this node again"
                 )))
             }
             failure = cluster.stopped() => Err(Failure::precondition(text!(

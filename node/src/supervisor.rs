@@ -48,7 +48,8 @@ pub fn serving(cluster: &Cluster<RocksEngine>, runtime: &Runtime) {
     send_states(&[NotifyState::Ready, NotifyState::Status("serving")]);
     let mut microseconds = 0;
     if sd_notify::watchdog_enabled(false, &mut microseconds) {
-        runtime.spawn(ping_watchdog(cluster.clone(), Duration::from_micros(microseconds)));
+        let ping = move |cluster| ping_watchdog(cluster, Duration::from_micros(microseconds));
+        runtime.spawn(api_http::supervise("watchdog pings", cluster.clone(), ping));
     }
 }
 

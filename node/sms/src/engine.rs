@@ -284,7 +284,7 @@ impl Engine {
             };
             let (nodes, events) = (Arc::clone(&self.nodes), self.events());
             tokio::spawn(async move {
-                let attempt = Box::pin(nodes.submit(submission)).await;
+                let attempt = Attempt::run(async move { Box::pin(nodes.submit(submission)).await }).await;
                 drop(events.send(Event(EventKind::Submitted(sender, number, attempt))).await);
             });
         }
@@ -303,7 +303,7 @@ impl Engine {
             self.answers_in_flight += 1;
             let (send_url, events) = (send_url.clone(), self.events());
             tokio::spawn(async move {
-                let attempt = send_url.send(&answer).await;
+                let attempt = Attempt::run(async move { send_url.send(&answer).await }).await;
                 drop(events.send(Event(EventKind::Sent(to, number, attempt))).await);
             });
         }

@@ -27,6 +27,13 @@ pub(super) enum Attempt<T> {
     Failed(String),
 }
 
+impl<T: Send + 'static> Attempt<T> {
+    /// Runs `work` in its own task, so that a panic is a failed attempt. Without any result, the lane would stay busy.
+    pub(super) async fn run(work: impl Future<Output = Self> + Send + 'static) -> Self {
+        tokio::spawn(work).await.unwrap_or_else(|error| Self::Failed(error.to_string()))
+    }
+}
+
 #[derive(Default)]
 struct Lane {
     numbers: VecDeque<u64>,

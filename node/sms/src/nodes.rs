@@ -218,7 +218,8 @@ impl Nodes {
     /// closes.
     pub(super) fn spawn_reporters(self: &Arc<Self>, reports: &watch::Receiver<GatewayReport>) {
         for position in 0..self.each.len() {
-            tokio::spawn(Arc::clone(self).report(position, reports.clone()));
+            let report = move |(nodes, reports)| Self::report(nodes, position, reports);
+            tokio::spawn(api_http::supervise("status reports", (Arc::clone(self), reports.clone()), report));
         }
     }
 

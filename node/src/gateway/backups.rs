@@ -168,7 +168,10 @@ impl Gateway {
             if rustix::process::setpriority_process(None, NICENESS).is_err() {
                 tracing::warn!(niceness = NICENESS, "cannot lower the thread's priority");
             }
-            let built = gateway.cluster.machine().build_backup().map_err(|error| operation_error(&error));
+            // After an uncaught panic, `preparing` would stay set and block all later backups.
+            let work = || gateway.cluster.machine().build_backup().map_err(|error| operation_error(&error));
+            let built = std::panic::catch_unwind(std::panic::AssertUnwindSafe(work))
+                .unwrap_or_else(|_| Err(OperationError::Failed("building the backup panicked".to_owned())));
             {
                 let mut state = gateway.offers.state.lock();
                 state.preparing = false;
@@ -189,12 +192,12 @@ impl Gateway {
         }
         if !std::mem::replace(&mut self.offers.state.lock().watched, true) {
             let offers = Arc::clone(&self.offers);
-            tokio::spawn(async move {
+            tokio::spawn(api_http::supervise("backup offers", offers, |offers| async move {
                 tokio::time::sleep(POLL_INTERVAL).await;
                 while offers.release_expired() {
                     tokio::time::sleep(POLL_INTERVAL).await;
                 }
-            });
+            }));
         }
         let waiting = async {
             loop {

@@ -55,6 +55,15 @@ impl PollTimer {
     }
 }
 
+/// Runs `work` on a blocking thread. A panic continues in the calling task, so that the task is restarted. Returns
+/// `None` if the runtime is stopping.
+async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Option<T> {
+    match tokio::task::spawn_blocking(work).await {
+        Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
+        done => done.ok(),
+    }
+}
+
 /// Signs the checkpoints of the transparency log on behalf of this node.
 pub(crate) struct Signer {
     cluster: Cluster<RocksEngine>,
@@ -197,5 +206,15 @@ impl Round {
         let checkpoint = SignedText { index: statement.index, text, keys: self.keys.to_string(), signatures };
         let kind = if statement.totals.is_some() { CheckpointKind::Totals } else { CheckpointKind::Tree };
         LogCommand::Sign { generation: self.signatures.generation, kind, opens, checkpoint }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn panic_of_blocking_work_reaches_the_signing_task() {
+        assert!(tokio::spawn(run_blocking(|| panic!("test"))).await.is_err_and(|error| error.is_panic()));
     }
 }

@@ -148,7 +148,7 @@ impl Signer {
             if let Some(round) = self.round().map_err(|error| self.warn(&error)).ok().flatten() {
                 let signer = Arc::clone(&self);
                 let work = move || (signer.next_totals(&round, &mut progress), progress);
-                let Ok((next, after)) = tokio::task::spawn_blocking(work).await else { return };
+                let Some((next, after)) = super::run_blocking(work).await else { return };
                 progress = after;
                 if let Some(command) = next.map_err(|error| self.warn(&error)).ok().flatten() {
                     self.propose(command).await;

@@ -32,8 +32,8 @@ impl Signer {
             let mut command = None;
             if self.cluster.view().ledger().is_ok_and(|ledger| ledger.level >= LOG_LEVEL) && self.is_sound() {
                 let signer = Arc::clone(&self);
-                let work = spawn_blocking(move || (signer.next_command(&mut progress), progress));
-                let Ok((next, after)) = work.await else { return };
+                let work = super::run_blocking(move || (signer.next_command(&mut progress), progress));
+                let Some((next, after)) = work.await else { return };
                 (command, progress) = (next.map_err(|error| self.warn(&error)).ok().flatten(), after);
             }
             // Skip the pause only if this iteration has advanced the backfill of the transparency log.

@@ -13,6 +13,7 @@ use tally::region::RegionCode;
 use tokio::sync::watch;
 
 use super::demand::Demand;
+use super::failures::Failures;
 use super::feeds::{Event, Feeds, Follower};
 use super::live::RequestIds;
 use super::marks::RoundState;
@@ -27,6 +28,7 @@ pub struct Publisher {
     pub(super) request_ids: RequestIds,
     pub(super) state: Mutex<RoundState>,
     pub(super) feeds: Feeds,
+    pub(super) failures: Failures,
     /// Incremented whenever master data may have changed.
     pub(super) master_data: watch::Sender<u64>,
     pub(super) ready: AtomicBool,
@@ -45,6 +47,7 @@ impl Publisher {
             request_ids: RequestIds::new(),
             state: Mutex::default(),
             feeds: Feeds::default(),
+            failures: Failures::default(),
             master_data: watch::channel(0).0,
             ready: AtomicBool::new(false),
             hits: AtomicU64::new(0),
@@ -52,7 +55,8 @@ impl Publisher {
         })
     }
 
-    /// Whether the top pages (nation and provinces) are rendered. `/readyz/public` depends on this.
+    /// Whether the top pages (nation and provinces) are rendered, apart from failing ones. `/readyz/public`
+    /// depends on this.
     pub fn ready(&self) -> bool {
         self.ready.load(Ordering::Acquire)
     }
@@ -61,6 +65,16 @@ impl Publisher {
     pub fn kept(&self) -> (usize, usize) {
         let snapshot = self.snapshot.load();
         (snapshot.pages.len(), snapshot.bytes)
+    }
+
+    /// How often the rendering of a page or an event has failed since the start.
+    pub fn page_failures(&self) -> u64 {
+        self.failures.total()
+    }
+
+    /// The number of pages that failed within about the last ten seconds. A broken top page stays among them.
+    pub fn failing_pages(&self) -> usize {
+        self.failures.failing()
     }
 
     pub fn hits(&self) -> u64 {

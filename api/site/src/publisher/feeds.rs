@@ -17,6 +17,8 @@ use tally::ids::ContestId;
 use tally::region::RegionCode;
 use tokio::sync::watch;
 
+use super::failures::Failures;
+
 /// Maximum number of regions that can have subscribers at the same time.
 const FOLLOWED_MAX: usize = 2_048;
 
@@ -109,12 +111,15 @@ impl Feeds {
         Some(follower)
     }
 
-    /// Publishes the new state of each region for which `changed` is true. Drops regions without subscribers.
+    /// Publishes the new state of each region for which `changed` is true. Drops regions without subscribers, and ends
+    /// the streams of a region that cannot be rendered.
     pub(super) fn renew(
         &self,
         view: &dyn StateView,
+        failures: &Failures,
+        round: u64,
         changed: impl Fn(ContestId, RegionCode) -> bool,
-    ) -> Result<(), ReadError> {
+    ) {
         let keys: Vec<Key> = {
             let mut followed = self.followed.lock();
             followed.retain(|_, sender| sender.receiver_count() > 0);
@@ -122,13 +127,17 @@ impl Feeds {
         };
         // Read without the lock. A client that subscribes meanwhile reads the current state itself.
         for (id, region) in keys {
-            let Some(contest) = elections::find(view, &id)? else { continue };
-            let Some(event) = Event::of(view, &contest, region)? else { continue };
-            if let Some(sender) = self.followed.lock().get(&(id, region)) {
+            let render =
+                || elections::find(view, &id)?.map_or(Ok(None), |contest| Event::of(view, &contest, region));
+            let Some(event) = failures.contain(&format_args!("events of {id}/{region}"), round, render)
+            else {
+                self.followed.lock().remove(&(id, region));
+                continue;
+            };
+            if let Some((sender, event)) = self.followed.lock().get(&(id, region)).zip(event) {
                 put(sender, event);
             }
         }
-        Ok(())
     }
 
     /// Ends all streams by dropping their senders.

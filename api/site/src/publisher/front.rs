@@ -113,6 +113,7 @@ async fn render(publisher: &Arc<Publisher>, path: &str, source: Source) -> Rende
         return RenderOutcome::Refused(Problem::new(Code::Overloaded));
     };
     let own = Arc::clone(publisher);
+    let count_failure = || publisher.failures.record(path.to_owned(), publisher.snapshot.load().round);
     let path: Box<str> = path.into();
     let rendered = tokio::task::spawn_blocking(move || {
         // Hold the permit until rendering ends, even if all requests were cancelled.
@@ -134,10 +135,14 @@ async fn render(publisher: &Arc<Publisher>, path: &str, source: Source) -> Rende
         Ok(Ok(Some(cached))) => RenderOutcome::Page(cached),
         Ok(Ok(None)) => RenderOutcome::Missing,
         Ok(Err(error)) => {
+            if matches!(error, ReadError::Store(_)) {
+                count_failure();
+            }
             tracing::warn!(%error, "cannot read the state to render a page");
             RenderOutcome::Refused(error.into())
         }
         Err(error) => {
+            count_failure();
             tracing::error!(%error, "the page rendering task failed");
             RenderOutcome::Refused(Problem::new(Code::Internal))
         }

@@ -10,6 +10,7 @@
 
 mod cache;
 mod demand;
+mod failures;
 mod feeds;
 mod front;
 mod live;

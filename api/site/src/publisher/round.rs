@@ -5,7 +5,8 @@
 //! round therefore checks each mark again.
 //!
 //! Pages whose results changed are rendered before pages that only have an outdated poll interval. If time runs out,
-//! the remaining pages keep reporting their old log index and wait for the next round.
+//! the remaining pages keep reporting their old log index and wait for the next round. A page that fails leaves
+//! the cache, and the round continues.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use tally::units::to_u64;
 use tokio::time::Instant;
 
 use super::cache::Publisher;
+use super::failures::Failures;
 use super::marks::{Marks, RoundState, Top};
 use super::snapshot::{BYTES_MAX, CachedPage, Moment, Pages, Snapshot, shrink};
 use super::source::{self, RESULTS, Source};
@@ -81,7 +83,7 @@ impl Publisher {
     /// recently. Otherwise a top page is kept as a fallback, and any other page is evicted.
     ///
     /// # Errors
-    /// Fails if the state cannot be read. The cached pages stay, and the next round retries.
+    /// Fails if the node has no view of the state. The cached pages stay, and the next round retries.
     pub fn round(&self) -> Result<(), ReadError> {
         self.round_while(&mut || true)
     }
@@ -91,7 +93,8 @@ impl Publisher {
         let mut state = self.state.lock();
         let result = run_round(self, &mut state, more);
         if result.is_ok() {
-            self.ready.store(true, Ordering::Release);
+            // A node on which every page fails is not ready.
+            self.ready.fetch_or(self.kept().0 > 0 || self.failing_pages() == 0, Ordering::Release);
         } else if result == Err(ReadError::Quarantined) {
             // A quarantined node serves no data. Close the streams so that subscribers fail over to another node.
             self.feeds.close();
@@ -132,8 +135,11 @@ fn run_round(
     }
     state.pending.add(dirty, view.catalog());
     let current = publisher.snapshot.load_full();
+    let (failures, number) = (&publisher.failures, current.round + 1);
+    failures.expire(number);
     if current.round == 0 || state.pending.all || state.before.all {
-        state.top = top(&*view)?;
+        // Without the list, the other top pages are rendered on demand.
+        state.top = failures.contain(&"the list of top pages", number, || top(&*view)).unwrap_or_else(home);
     }
     let round = Round {
         view: &*view,
@@ -141,9 +147,10 @@ fn run_round(
         before: &state.before,
         top: &state.top,
         conditions: publisher.conditions(),
-        number: current.round + 1,
+        failures,
+        number,
     };
-    let (pages, bytes) = round.pages(&current, demanded, more)?;
+    let (pages, bytes) = round.pages(&current, demanded, more);
     publisher.snapshot.store(Arc::new(Snapshot {
         pages,
         bytes,
@@ -152,19 +159,23 @@ fn run_round(
         moment: Moment::of(&*view),
         index: HeaderValue::from(view.index()),
     }));
-    publisher.feeds.renew(&*view, |contest, region| {
+    publisher.feeds.renew(&*view, failures, number, |contest, region| {
         let subject = Subject::Region(contest, region);
         let everything = state.pending.all || state.before.all;
         everything || state.pending.cover(subject) || state.before.cover(subject)
-    })?;
+    });
     state.before = std::mem::take(&mut state.pending);
     Ok(())
+}
+
+fn home() -> Top {
+    Top::from([("/".into(), Source::Html(Target::Home))])
 }
 
 /// Lists the pages that are cached without a request: the home page and the overall results of each ballot. A
 /// national contest that is not split into constituencies also gets its province pages.
 fn top(view: &dyn StateView) -> Result<Top, ReadError> {
-    let mut top = Top::from([("/".into(), Source::Html(Target::Home))]);
+    let mut top = home();
     for ballot in ballots(view.catalog(), RegionCode::NATION).iter().take(EAGER_CONTESTS_MAX) {
         let contest = ballot.contest;
         let mut regions: Vec<_> = view.region(contest.region())?.into_iter().collect();
@@ -211,6 +222,7 @@ struct Round<'a> {
     before: &'a Marks,
     top: &'a Top,
     conditions: Conditions,
+    failures: &'a Failures,
     number: u64,
 }
 
@@ -221,7 +233,7 @@ impl Round<'_> {
         current: &Snapshot,
         demanded: Pages,
         more: &mut dyn FnMut() -> bool,
-    ) -> Result<(Arc<Pages>, usize), ReadError> {
+    ) -> (Arc<Pages>, usize) {
         let (mut due, mut evicted) = (self.missing(current, &demanded), Vec::new());
         // A repair or the end of a rehearsal marks all pages. No fallback may keep the results from before.
         let is_all = self.marks.all || self.before.all;
@@ -232,7 +244,11 @@ impl Round<'_> {
         let checked = checked.map(|(path, cached)| (path, cached, current.moment));
         let unchecked = demanded.iter().map(|(path, cached)| (path, cached, cached.moment));
         for (path, cached, valid_at) in checked.chain(unchecked) {
-            let Some(urgency) = self.urgency(cached)? else { continue };
+            let Some(urgency) = self.failures.contain(path, self.number, || self.urgency(cached)) else {
+                evicted.push(path.clone());
+                continue;
+            };
+            let Some(urgency) = urgency else { continue };
             let (source, read, index) = (cached.source, cached.last_read(), cached.moment.index);
             let is_unread = !self.is_warm(read);
             if is_unread && !self.top.contains_key(path) {
@@ -253,7 +269,7 @@ impl Round<'_> {
             due.push(RenderJob { path, source, urgency, first, read, index, valid_at });
         }
         if due.is_empty() && evicted.is_empty() && demanded.is_empty() {
-            return Ok((Arc::clone(&current.pages), current.bytes));
+            return (Arc::clone(&current.pages), current.bytes);
         }
         let mut pages = (*current.pages).clone();
         pages.extend(demanded);
@@ -269,13 +285,13 @@ impl Round<'_> {
             // Always render at least one page, so that a slow machine makes progress.
             time = time && (place == 0 || more());
             if time {
-                self.render(&mut pages, due)?;
+                self.render(&mut pages, due);
             } else if let Some(cached) = pages.get(&due.path).filter(|_| due.urgency == Urgency::Changed) {
                 cached.fall_behind(due.valid_at);
             }
         }
         let bytes = shrink(&mut pages, |path| self.top.contains_key(path), BYTES_MAX);
-        Ok((Arc::new(pages), bytes))
+        (Arc::new(pages), bytes)
     }
 
     /// Whether a page was requested recently enough to be kept current. `read` is the round of its last request.
@@ -286,7 +302,8 @@ impl Round<'_> {
     /// Render jobs for the top pages (nation and provinces) that are not cached.
     fn missing(&self, current: &Snapshot, demanded: &Pages) -> Vec<RenderJob> {
         let absent = |path: &str| !current.pages.contains_key(path) && !demanded.contains_key(path);
-        let missing = self.top.iter().filter(|(path, _)| absent(path));
+        let missing =
+            self.top.iter().filter(|(path, _)| absent(path) && !self.failures.is_paused(path, self.number));
         let (urgency, read, index, valid_at) = (Urgency::Missing, 0, 0, Moment::default());
         missing
             .map(|(path, source)| {
@@ -314,19 +331,24 @@ impl Round<'_> {
         Ok(marked && source::version(self.view, cached.subject)? != cached.version)
     }
 
-    fn render(&self, pages: &mut Pages, due: RenderJob) -> Result<(), ReadError> {
+    fn render(&self, pages: &mut Pages, due: RenderJob) {
         let RenderJob { path, source, read, .. } = due;
-        match source.render(self.view, self.conditions)? {
+        // Compress in advance only if the page is in use. Otherwise its first request compresses it.
+        let compresses =
+            self.is_warm(read) && pages.get(&path).is_some_and(|before| before.page.is_compressed());
+        let output = self.failures.contain(&path, self.number, || {
+            let output = source.render(self.view, self.conditions)?;
+            if let Some(output) = output.as_ref().filter(|_| compresses) {
+                output.page.compress();
+            }
+            Ok(output)
+        });
+        match output.flatten() {
             Some(output) => {
-                // Compress in advance only if the page is in use. Otherwise its first request compresses it.
-                if self.is_warm(read) && pages.get(&path).is_some_and(|before| before.page.is_compressed()) {
-                    output.page.compress();
-                }
                 let cached = CachedPage::new(source, output, self.conditions, Moment::of(self.view), read);
                 pages.insert(path, Arc::new(cached))
             }
             None => pages.remove(&path),
         };
-        Ok(())
     }
 }

@@ -18,6 +18,7 @@ use tower::ServiceExt as _;
 
 use super::{Front, Publisher};
 
+mod failures;
 mod refusals;
 mod rounds;
 

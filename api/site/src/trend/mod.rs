@@ -66,7 +66,8 @@ impl Trends {
             let (trends, disk) = (Arc::clone(&self), Arc::clone(&files));
             drop(spawn_blocking(move || trends.load(&*disk)).await);
             drop(loading);
-            self.follow(queries, files).await;
+            let follow = |trends: Arc<Self>| trends.follow(Arc::clone(&queries), Arc::clone(&files));
+            api_http::supervise("trends", self, follow).await;
         }
     }
 
@@ -76,8 +77,7 @@ impl Trends {
             let reading = self.reader.acquire().await;
             // The state of a quarantined or removed node may be wrong, so discard the series computed from it.
             if queries.withheld() && *self.index.borrow() > 0 {
-                *self.history.lock() = History::default();
-                self.index.send_replace(0);
+                self.reset();
             }
             let is_read = Arc::clone(&self).read_until(Arc::clone(&queries), queries.freshness().index).await;
             let is_due = saved_at.is_none_or(|at| at.elapsed() >= SAVE_INTERVAL);
@@ -94,6 +94,11 @@ impl Trends {
             }
             tokio::time::sleep(READ_INTERVAL).await;
         }
+    }
+
+    fn reset(&self) {
+        *self.history.lock() = History::default();
+        self.index.send_replace(0);
     }
 
     fn load(&self, files: &dyn DerivedFiles) {
@@ -138,7 +143,8 @@ impl Trends {
         while *self.index.borrow() < index {
             let (trends, queries) = (Arc::clone(&self), Arc::clone(&queries));
             let batch = spawn_blocking(move || trends.advance(&*queries.local()?));
-            if !matches!(batch.await, Ok(Ok(true))) {
+            // After a panic, the series may hold half a batch. Reading it again would count those forms twice.
+            if !matches!(batch.await.inspect_err(|_| self.reset()), Ok(Ok(true))) {
                 return false;
             }
         }

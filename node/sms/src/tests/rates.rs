@@ -66,3 +66,9 @@ fn retry_backoff_grows_exponentially_across_all_senders() {
         [0, 250, 750, 1_750, 3_750, 7_750, 12_750, 17_750].into_iter().zip([1, 4].into_iter().cycle());
     assert_eq!(attempts, expected.collect::<Vec<_>>());
 }
+
+#[tokio::test]
+async fn panic_while_sending_is_a_failed_attempt() {
+    let attempt = Attempt::<()>::run(async { panic!("test") }).await;
+    assert!(matches!(attempt, Attempt::Failed(fault) if fault.contains("panicked")));
+}
