@@ -215,3 +215,17 @@ async fn package_installs_and_uninstalls_without_losing_data() {
 async fn runbooks_work_for_a_lost_majority() {
     typed("first-cluster,forms,lost-majority").await;
 }
+
+#[test]
+fn memory_budgets_add_up_to_less_than_the_units_limit() {
+    let read = |file: &str| std::fs::read_to_string(project(file)).unwrap();
+    let page = read("docs/start/limits.md");
+    let section = page.split("\n## ").find(|section| section.starts_with("Memory")).unwrap();
+    let figure = |row: &str| row.split('|').nth(2)?.replace([',', '*', ' '], "").parse::<u64>().ok();
+    let mut budgets_mib: Vec<u64> = section.lines().filter_map(figure).collect();
+    let total_mib = budgets_mib.pop().unwrap();
+    assert_eq!(budgets_mib.iter().sum::<u64>(), total_mib);
+    let unit = read("docs/deploy/systemd/rakit.service");
+    let limit = unit.lines().find_map(|line| line.strip_prefix("MemoryMax=")?.strip_suffix('G')).unwrap();
+    assert!(total_mib < limit.parse::<u64>().unwrap() * 1_024);
+}

@@ -8,6 +8,16 @@ pub const BULK_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Largest request body for a complaint or a reply, in bytes. It fits the longest allowed text with every character
 /// escaped, plus the other fields.
 pub const COMPLAINT_BODY_BYTES_MAX: usize = 8 * 1024;
+/// Memory for the request bodies of all accounts and operators, in bytes, as received and as parsed.
+pub const BODIES_BYTES_MAX: usize = 224 * 1024 * 1024;
+/// One account's share of [`BODIES_BYTES_MAX`]. All operators count as one account.
+pub const BODIES_PER_ACCOUNT_BYTES_MAX: usize = 24 * 1024 * 1024;
+/// Memory for the request bodies of all clients without a session, in bytes.
+pub const ANONYMOUS_BODIES_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// One address's share of [`ANONYMOUS_BODIES_BYTES_MAX`].
+pub const BODIES_PER_ADDRESS_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// A parsed JSON body may take this many times its route's size limit in memory. Master data needs up to 17.
+pub const PARSED_FACTOR_MAX: usize = 24;
 /// Longest time a body may take to arrive, in milliseconds.
 pub const BODY_MS_MAX: u64 = 20_000;
 pub const BATCH_ITEMS_MAX: usize = 500;

@@ -32,10 +32,20 @@ impl DiscardLimit {
     /// The HTTP/1 limit. It covers a form body that arrives in a later packet than the request head. For a larger body,
     /// reconnecting is cheaper than discarding.
     pub(super) const HTTP1: Self = Self { bytes_max: 64 * 1024, time_max: Duration::from_millis(50) };
+    /// The HTTP/1 limit for a batch or master data that gets 403 or 503. Most clients read the response only after
+    /// sending the whole body, and would see a reset instead of the reason.
+    const HTTP1_BULK: Self = Self { bytes_max: 4 * 1024 * 1024, time_max: Duration::from_secs(10) };
     /// The discard limit for HTTP/2. `bytes_max` is four times the maximum attachment size. Some clients read the
     /// response only after sending the whole body. They report a stream reset unless the server reads and discards that
     /// body.
     pub(super) const HTTP2: Self = Self { bytes_max: 64 * 1024 * 1024, time_max: Duration::from_secs(10) };
+
+    /// The HTTP/1 limit for a request that announced `bytes` and got `status`.
+    pub(super) fn http1(bytes: u64, status: http::StatusCode) -> Self {
+        let bulk = Self::HTTP1.bytes_max + 1..=Self::HTTP1_BULK.bytes_max;
+        let is_bulk = usize::try_from(bytes).is_ok_and(|bytes| bulk.contains(&bytes));
+        if is_bulk && matches!(status.as_u16(), 403 | 503) { Self::HTTP1_BULK } else { Self::HTTP1 }
+    }
 }
 
 /// Discarding stops when no data arrives for this time, because the client is then probably waiting for the response.

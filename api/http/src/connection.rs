@@ -164,6 +164,8 @@ where
     const RESET_STREAMS_MAX: usize = 20;
     let limits = requests.shared.limits;
     let activity = Arc::clone(&requests.activity);
+    // The connection's window bounds the unread request bodies that it holds.
+    let unread_bytes_max = u32::try_from(4 * limits.buffer_bytes_max).unwrap_or(0).max(WINDOW_BYTES);
     let mut builder = hyper::server::conn::http2::Builder::new(TokioExecutor::new());
     builder
         .timer(TokioTimer::new())
@@ -175,7 +177,7 @@ where
         .max_local_error_reset_streams(RESET_STREAMS_MAX)
         .max_send_buf_size(SEND_BYTES_MAX)
         .initial_stream_window_size(WINDOW_BYTES)
-        .initial_connection_window_size(WINDOW_BYTES * 4);
+        .initial_connection_window_size(unread_bytes_max);
     let mut connection = pin!(builder.serve_connection(TokioIo::new(stream), requests));
     let mut begun = None;
     let mut old = pin!(tokio::time::sleep(HTTP2_AGE_MAX));
@@ -257,6 +259,9 @@ where
         let limits = self.shared.limits.of(request.method(), request.uri().path());
         let mut request = request.map(|body| RequestBody::new(body, limits.body_timeout));
         let unread = (!request.body().is_end_stream()).then(|| request.body_mut().unread());
+        // A refused photo is not worth a slow phone's bandwidth.
+        let is_upload = limits != self.shared.limits;
+        let announced_bytes = request.body().size_hint().lower();
         let expects_continue = request.headers().contains_key(header::EXPECT);
         request.extensions_mut().extend(self.peer.clone());
         let client = self.shared.proxies.client(self.client, request.headers());
@@ -281,7 +286,12 @@ where
                 },
             };
             if let Some(closing) = closing {
-                let is_read = match unread.map(|unread| unread.discard(DiscardLimit::HTTP1)) {
+                let limit = if is_upload {
+                    DiscardLimit::HTTP1
+                } else {
+                    DiscardLimit::http1(announced_bytes, response.status())
+                };
+                let is_read = match unread.map(|unread| unread.discard(limit)) {
                     None => true,
                     Some(discard) if !expects_continue => discard.await,
                     // The client sends the body only after `100 Continue`. Waiting for the body would make hyper send

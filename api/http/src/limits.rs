@@ -27,7 +27,8 @@ pub struct Limits {
     /// Timeout for a write that makes no progress.
     pub write_timeout: Duration,
     /// Size of an HTTP/1 connection's read and write buffers, in bytes. A request head can grow to twice this size
-    /// before it is refused, because a single read can append this many bytes to an almost full buffer.
+    /// before it is refused, because a single read can append this many bytes to an almost full buffer. An HTTP/2
+    /// connection buffers up to four times this size.
     pub buffer_bytes_max: usize,
     /// Maximum concurrent streams per HTTP/2 connection.
     pub streams_max: u32,

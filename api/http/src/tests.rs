@@ -88,6 +88,9 @@ async fn answer(request: Request<RequestBody>, gate: Gate) -> Result<Response<Fu
     if path == "/megabyte" {
         *response.body_mut() = Full::new(vec![b'x'; MEGABYTE].into());
     }
+    if path == "/forbidden" {
+        *response.status_mut() = StatusCode::FORBIDDEN;
+    }
     if path == "/wait" {
         gate.entered.notify_one();
         gate.release.notified().await;

@@ -162,12 +162,18 @@ async fn code_issued(
     Ok(CodeIssued { account: AccountEntry::of(&account), code })
 }
 
+/// Fails unless the caller's role governs any account.
+fn may_change(caller: &Caller) -> Result<(), Problem> {
+    if caller.account.role.governs(Role::Officer) { Ok(()) } else { Err(Problem::new(Code::Forbidden)) }
+}
+
 /// Creates an account with a one-time code.
 pub(super) async fn create(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
     request: Request,
 ) -> Result<Response, Problem> {
+    may_change(&caller)?;
     let (request, body) = read_write(request, JSON_BYTES_MAX).await?;
     let (username, role, scope) = accounts::NewAccountBody::parse(&body)?;
     let governs = caller.account.role.governs(role) && caller.account.scope.covers_scope(scope);
@@ -198,6 +204,7 @@ pub(super) async fn change(
     Path(username): Path<String>,
     request: Request,
 ) -> Result<Response, Problem> {
+    may_change(&caller)?;
     let (request, body) = read_write(request, JSON_BYTES_MAX).await?;
     let change = accounts::AccountPatch::parse(&body)?;
     let before = account_to_change(&state, &caller, &username).await?;

@@ -5,18 +5,19 @@
 use std::net::IpAddr;
 
 use api_contract::dto::batch::{self, BatchResult, BatchResults, RawItem};
-use api_contract::dto::body::parse;
 use api_contract::dto::flags::Subject;
 use api_contract::dto::outcome;
 use api_contract::dto::plain::{PlainBody, PlainTarget};
 use api_contract::error::{Code, Problem};
-use api_contract::limits::BULK_BYTES_MAX;
+use api_contract::limits::{BULK_BYTES_MAX, JSON_BYTES_MAX};
 use api_contract::routes::OfficerCall;
 use api_http::address::client_address;
 use api_reads::ports::{StateView, SubmitError};
 use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
+use axum::http::header::CONTENT_LENGTH;
+use axum::http::request::Parts;
 use axum::response::Response;
 use tally::account::Role;
 use tally::audit::RejectionKind;
@@ -55,14 +56,15 @@ pub(super) async fn submit(
     let (state, caller, id) = (&state, &caller, &id);
     let address = client_address(request.extensions());
     let (parts, body) = request.into_parts();
-    let bytes = precheck::bytes(&parts.headers, body, BULK_BYTES_MAX).await?;
+    let bytes_max = bytes_max(state, caller, &parts).await?;
+    let bytes = precheck::bytes(&parts, body, bytes_max).await?;
     let key =
         parts.headers.contains_key("idempotency-key").then(|| precheck::key(&parts.headers)).transpose();
     let plain = key.is_ok().then(|| validate_plain(state, caller, &bytes));
     let (keys, validated) = if let Some(plain) = plain.flatten() {
         plain
     } else {
-        let value = parse(&bytes)?;
+        let value = precheck::value(&parts, &bytes, bytes_max)?;
         key?;
         validate_all(state, caller, batch::parse(&value)?).await?
     };
@@ -106,6 +108,18 @@ pub(super) async fn submit(
         results.push(result);
     }
     json(StatusCode::OK, &BatchResults { results })
+}
+
+/// The size limit of this caller's batch. A role that may not report gets 403 before a large body is read. A small
+/// batch is read, because clients expect a refusal for each of its items.
+async fn bytes_max(state: &HandlerState, caller: &Caller, parts: &Parts) -> Result<usize, Problem> {
+    let Err(problem) = precheck::role(state, caller, Role::reports).await else { return Ok(BULK_BYTES_MAX) };
+    let announced = parts.headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse().ok());
+    if announced.is_none_or(|length: usize| length <= JSON_BYTES_MAX) {
+        Ok(JSON_BYTES_MAX)
+    } else {
+        Err(problem)
+    }
 }
 
 /// Whether the form with this digest is still the station's current form, and the station is not withdrawn.

@@ -12,7 +12,7 @@ use super::precheck;
 /// Reads the JSON body of a request that has no idempotency key.
 pub(super) async fn json_body(request: Request) -> Result<Value, Problem> {
     let (parts, body) = request.into_parts();
-    precheck::body(&parts.headers, body, JSON_BYTES_MAX).await
+    precheck::body(&parts, body, JSON_BYTES_MAX).await
 }
 
 /// Parses a write request that has no precondition. Reads the JSON body first, then the idempotency key.
@@ -21,7 +21,7 @@ pub(super) async fn read_write(
     bytes_max: usize,
 ) -> Result<(RequestIdentity, Value), Problem> {
     let (parts, body) = request.into_parts();
-    let body = precheck::body(&parts.headers, body, bytes_max).await?;
+    let body = precheck::body(&parts, body, bytes_max).await?;
     Ok((identity(&parts, &body)?, body))
 }
 

@@ -151,6 +151,7 @@ pub(super) async fn answer(
     Path((station, contest, number)): Path<(String, String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
+    precheck::role(&state, &caller, Role::answers).await?;
     let (identity, body) = read_write(request, COMPLAINT_BODY_BYTES_MAX).await?;
     let (verdict, text) = complaints::ComplaintAnswerBody::parse(&body)?;
     let target = precheck::check_state(&state, |view| {

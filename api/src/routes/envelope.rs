@@ -6,7 +6,9 @@ use std::panic::AssertUnwindSafe;
 
 use api_contract::error::{Code, Problem};
 use api_contract::routes::OfficerCall;
+use api_desk::bodies;
 use api_http::TlsMarker;
+use api_http::address::client_address;
 use api_site::page::accepts_gzip;
 use axum::body::Body;
 use axum::extract::{MatchedPath, Request, State};
@@ -57,7 +59,7 @@ pub(super) async fn envelope(State(state): State<HandlerState>, request: Request
 pub(super) async fn around<F: Future<Output = Response>>(
     state: &HandlerState,
     id: &str,
-    request: Request,
+    mut request: Request,
     run: impl FnOnce(Request) -> F,
 ) -> Response {
     let began = Instant::now();
@@ -77,6 +79,7 @@ pub(super) async fn around<F: Future<Output = Response>>(
     } else if is_upload && let Some(allowed) = preflight(&request, "POST", "Authorization, Content-Type") {
         allowed
     } else {
+        let _reservation = (!reads).then(|| open_reservation(state, &mut request));
         let answered = AssertUnwindSafe(run(request)).catch_unwind().await;
         answered.unwrap_or_else(|_| {
             tracing::error!(request = %id, "a handler panicked");
@@ -111,6 +114,17 @@ pub(super) async fn around<F: Future<Output = Response>>(
     }
     state.api.0.meters.record_response(state.listener, ResponseSample { status, writes: !reads, took });
     response
+}
+
+/// Opens the request's part of the body budget. It lasts while the handler runs, because the parsed body does too.
+fn open_reservation(state: &HandlerState, request: &mut Request) -> bodies::Reservation {
+    let reservation = state.api.0.bodies.open(client_address(request.extensions()));
+    request.extensions_mut().insert(reservation.clone());
+    if state.listener == Listener::Ops {
+        // Operators share one part. No account has an empty name.
+        bodies::charge_to(request.extensions(), "");
+    }
+    reservation
 }
 
 /// The response to a CORS preflight request; `None` for any other request.

@@ -91,7 +91,7 @@ pub(super) async fn join(State(state): State<HandlerState>, request: Request) ->
     let authorization = parts.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
     let secret = authorization.and_then(|value| value.strip_prefix("Bearer ")).map(str::to_owned);
     let secret = secret.ok_or_else(|| Problem::new(Code::Unauthenticated))?;
-    let join_request = JoinBody::parse(&precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?)?;
+    let join_request = JoinBody::parse(&precheck::body(&parts, body, JSON_BYTES_MAX).await?)?;
     let step = parts.headers.get(JoinStep::HEADER).and_then(|step| JoinStep::parse(step.to_str().ok()?));
     let now = state.ports().queries.now();
     match state.api.0.invitations.request_join(secret.as_bytes(), &join_request, step, now)? {

@@ -4,19 +4,18 @@
 //! Invariant: the page files the same complaint as the API, under the same limits. An HTML form that this site did not
 //! issue is refused.
 
-use std::time::Duration;
-
 use api_contract::dto::cluster::Member;
 use api_contract::dto::complaints;
 use api_contract::error::{Code, Problem};
-use api_contract::limits::{BODY_MS_MAX, COMPLAINT_BODY_BYTES_MAX};
+use api_contract::limits::COMPLAINT_BODY_BYTES_MAX;
 use api_contract::routes::OfficerCall;
+use api_desk::bodies::{BodyError, read_fields};
 use api_desk::forgery::{cookie, foreign, proof_of, same, set_cookie};
 use api_http::address::client_address;
 use api_site::web::lapor::{ComplaintInput, ComplaintPageState, page};
 use api_site::web::{Conditions, not_found};
 use axum::Router;
-use axum::extract::{DefaultBodyLimit, FromRequest as _, Path, Query, Request, State};
+use axum::extract::{Path, Query, Request, State};
 use axum::http::header::RETRY_AFTER;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri};
 use axum::middleware::{Next, from_fn};
@@ -36,13 +35,11 @@ const CSRF_COOKIE: &str = "__Host-rakit-lapor";
 
 /// The routes of the complaint page, for the `officer` listener.
 pub(super) fn pages(state: &HandlerState) -> Router {
-    Router::new()
-        .route("/lapor/{station}/{contest}", get(show).post(send))
-        .with_state(state.clone())
-        .layer(DefaultBodyLimit::max(COMPLAINT_BODY_BYTES_MAX))
-        .layer(from_fn(async |request: Request, next: Next| {
+    Router::new().route("/lapor/{station}/{contest}", get(show).post(send)).with_state(state.clone()).layer(
+        from_fn(async |request: Request, next: Next| {
             api_desk::back_office::with_security_headers(next.run(request).await)
-        }))
+        }),
+    )
 }
 
 /// Routes of the `public` listener that redirect to the complaint page on an `officer` listener. Station pages are
@@ -119,10 +116,13 @@ fn render_page(
 struct ComplaintFields(Vec<(String, String)>);
 
 impl ComplaintFields {
-    async fn read(request: Request) -> Option<Self> {
-        let form = axum::Form::<Vec<(String, String)>>::from_request(request, &());
-        let form = tokio::time::timeout(Duration::from_millis(BODY_MS_MAX), form).await.ok()?;
-        form.ok().map(|axum::Form(fields)| Self(fields))
+    async fn read(request: Request) -> Result<Self, Problem> {
+        read_fields(request, COMPLAINT_BODY_BYTES_MAX).await.map(Self).map_err(|error| match error {
+            BodyError::Overloaded => error.into(),
+            BodyError::TooLarge | BodyError::Late | BodyError::Unreadable => {
+                Problem::with_detail(Code::BadRequest, texts::complaint_unreadable())
+            }
+        })
     }
 
     fn text(&self, name: &str) -> &str {
@@ -165,9 +165,11 @@ async fn send(
     let Some(target) = parse_target(&station, &contest) else { return not_found() };
     let address = client_address(request.extensions());
     let (headers, uri) = (request.headers().clone(), request.uri().clone());
-    let Some(sent) = ComplaintFields::read(request).await else {
-        let problem = Problem::with_detail(Code::BadRequest, texts::complaint_unreadable());
-        return render_refusal(&state, target, &headers, &ComplaintInput::default(), "", &problem);
+    let sent = match ComplaintFields::read(request).await {
+        Ok(sent) => sent,
+        Err(problem) => {
+            return render_refusal(&state, target, &headers, &ComplaintInput::default(), "", &problem);
+        }
     };
     let filled = sent.filled();
     let key = uuid::Uuid::try_parse(sent.text("kunci")).ok();

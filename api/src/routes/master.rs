@@ -58,11 +58,12 @@ impl Commands {
     }
 }
 
-/// Reads the idempotency key and the body, but does not compute the fingerprint, because that copies the whole body.
-/// [`define`] computes the fingerprint later, after the caller's role is checked.
+/// Checks the role of the account, if the request has one. Then reads the body and the idempotency key. Leaves the
+/// fingerprint to [`define`], because computing it copies the whole body.
 pub(super) async fn read_request(request: Request) -> Result<(Parts, RequestKey, Value), Problem> {
     let (parts, body) = request.into_parts();
-    let value = precheck::body(&parts.headers, body, BULK_BYTES_MAX).await?;
+    parts.extensions.get::<Caller>().map_or(Ok(()), allowed)?;
+    let value = precheck::body(&parts, body, BULK_BYTES_MAX).await?;
     let key = precheck::key(&parts.headers)?;
     Ok((parts, key, value))
 }
@@ -78,7 +79,6 @@ pub(super) async fn regions_by_account(
 ) -> Result<Response, Problem> {
     let (parts, key, value) = read_request(request).await?;
     let commands = Commands::of(region_parts(master::RegionsBody::parse(&value)?));
-    allowed(&caller)?;
     define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
@@ -114,7 +114,6 @@ pub(super) async fn contests_by_account(
 ) -> Result<Response, Problem> {
     let (parts, key, value) = read_request(request).await?;
     let commands = Commands::of(contest_parts(definitions(&state, &value)?)?);
-    allowed(&caller)?;
     define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
@@ -133,7 +132,6 @@ pub(super) async fn seats_by_account(
     request: Request,
 ) -> Result<Response, Problem> {
     let (parts, key, value) = read_request(request).await?;
-    allowed(&caller)?;
     let command = Command::DefineSeats(SeatsBody::parse(&value, state.linearizable().await?.catalog())?);
     let commands = Commands::of(vec![Part { command, list: "seats", offset: 0 }]);
     define(&state, caller.principal(), &parts, key, &value, commands).await
@@ -145,7 +143,6 @@ pub(super) async fn earlier_by_account(
     request: Request,
 ) -> Result<Response, Problem> {
     let (parts, key, value) = read_request(request).await?;
-    allowed(&caller)?;
     let command = api_reads::earlier::parse(&*state.linearizable().await?, &value)?;
     let commands = Commands::of(vec![Part { command, list: "regions", offset: 0 }]);
     define(&state, caller.principal(), &parts, key, &value, commands).await
@@ -158,7 +155,6 @@ pub(super) async fn accounts_by_account(
 ) -> Result<Response, Problem> {
     let (parts, key, value) = read_request(request).await?;
     let requests = master::AccountsBody::parse(&value)?;
-    allowed(&caller)?;
     let Credentials { accounts, kept } = credentials(&state, requests).await?;
     let commands = Commands { parts: account_parts(accounts), kept };
     define(&state, caller.principal(), &parts, key, &value, commands).await

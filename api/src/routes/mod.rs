@@ -65,6 +65,7 @@ use api_contract::limits::{
     PROVERS_MAX, TOUCHES_MAX, WAITING_READS_MAX, WALKERS_MAX, WALKS_MAX, WALKS_PER_ADDRESS_MAX,
 };
 use api_contract::routes::Listener;
+use api_desk::bodies::BodyBudget;
 use api_desk::intake::Intake;
 use api_desk::intake::rescan::Rescan;
 use api_http::{AddressCounters, ListenerCounters};
@@ -137,6 +138,7 @@ struct ApiState {
     waiting_officer: Semaphore,
     feed: feed::Feed,
     followers: SlotPool,
+    bodies: Arc<BodyBudget>,
     intake: Intake,
     rescan: Arc<Rescan>,
     downloads_public: SlotPool,
@@ -191,6 +193,7 @@ impl Api {
             waiting_officer: Semaphore::new(WAITING_READS_MAX),
             feed: feed::Feed::default(),
             followers: SlotPool::new(FEEDS_MAX, FEEDS_PER_ADDRESS_MAX),
+            bodies: Arc::default(),
             intake: Intake::new(uploads_max),
             rescan: Arc::default(),
             downloads_public: SlotPool::new(DOWNLOADS_PUBLIC_MAX, DOWNLOADS_PER_ADDRESS_MAX),

@@ -95,6 +95,7 @@ pub(super) async fn with_session<F: Future<Output = Response>>(
     if caller.unseen {
         touch(state, &caller);
     }
+    api_desk::bodies::charge_to(request.extensions(), &caller.account.username);
     let (username, address) = (caller.account.username.clone(), client_address(request.extensions()));
     let response = handler(caller, request).await;
     if response.extensions().get::<Problem>().is_some_and(|problem| problem.code == Code::Forbidden) {

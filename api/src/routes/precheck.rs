@@ -3,19 +3,19 @@
 //! Invariant: these checks only keep commands that would fail out of the log. The state machine repeats the checks when
 //! it applies the command. If stale data could have made a check fail, it is retried in a linearizable view.
 
-use std::time::Duration;
-
 use api_contract::dto::batch::parse_key;
-use api_contract::dto::body::{canonical, parse};
+use api_contract::dto::body::{canonical, parse, parsed_bytes};
 use api_contract::error::{Code, Problem};
-use api_contract::limits::BODY_MS_MAX;
+use api_contract::limits::PARSED_FACTOR_MAX;
+use api_desk::bodies;
 use api_reads::ports::StateView;
 use axum::body::{Body, Bytes};
 use axum::http::HeaderMap;
-use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE, IF_MATCH, IF_NONE_MATCH};
-use http_body_util::{BodyExt as _, LengthLimitError, Limited};
+use axum::http::header::{CONTENT_TYPE, IF_MATCH, IF_NONE_MATCH};
+use axum::http::request::Parts;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
+use tally::account::Role;
 use tally::command::RequestIdentity;
 use tally::ids::{AccountId, Fingerprint, RequestKey};
 use tally::outcome::{Answer, Outcome, Refusal};
@@ -23,6 +23,7 @@ use tally::row::RememberedAnswer;
 use tally::units;
 
 use super::HandlerState;
+use crate::auth::Caller;
 
 /// The revision that the caller expects the form to have.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -43,40 +44,48 @@ impl Precondition {
     }
 }
 
-/// Reads a JSON body. Checks the media type (415), then the size (413), then the syntax (400).
-pub(super) async fn body(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Value, Problem> {
-    parse(&bytes(headers, body, bytes_max).await?)
+/// Fails with 403 unless the caller's role is allowed. Call it before reading the body.
+pub(super) async fn role(
+    state: &HandlerState,
+    caller: &Caller,
+    allowed: fn(Role) -> bool,
+) -> Result<(), Problem> {
+    if allowed(caller.account.role) {
+        return Ok(());
+    }
+    // This node may not have applied a change of the role yet.
+    let account = Box::pin(state.linearizable()).await?.account(caller.account.id)?;
+    if account.is_some_and(|account| allowed(account.role)) {
+        Ok(())
+    } else {
+        Err(Problem::new(Code::Forbidden))
+    }
+}
+
+/// Reads a JSON body. Checks the media type (415), then the size (413), then the syntax (400). Fails with 503 if the
+/// body budget is exhausted.
+pub(super) async fn body(parts: &Parts, body: Body, bytes_max: usize) -> Result<Value, Problem> {
+    value(parts, &bytes(parts, body, bytes_max).await?, bytes_max)
 }
 
 /// Reads the bytes of a JSON body without parsing them.
-pub(super) async fn bytes(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
-    let kind = headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
+pub(super) async fn bytes(parts: &Parts, body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
+    let kind = parts.headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     let kind = kind.split(';').next().unwrap_or_default().trim();
     if !kind.eq_ignore_ascii_case("application/json") {
         return Err(Problem::new(Code::UnsupportedMediaType));
     }
-    any_bytes(headers, body, bytes_max).await
+    Ok(bodies::read(parts, body, bytes_max).await?)
 }
 
-/// Reads a body of any media type.
-pub(super) async fn any_bytes(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Bytes, Problem> {
-    let announced =
-        headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse::<usize>().ok());
-    if announced.is_some_and(|length| length > bytes_max) {
-        return Err(Problem::new(Code::TooLarge));
+/// Parses a JSON body within the body budget. `bytes_max` is the route's size limit.
+pub(super) fn value(parts: &Parts, bytes: &[u8], bytes_max: usize) -> Result<Value, Problem> {
+    let needed = parsed_bytes(bytes);
+    if needed > PARSED_FACTOR_MAX * bytes_max {
+        return Err(Problem::invalid_field("", texts::json_invalid("terlalu banyak nilai")));
     }
-    let collected = Limited::new(body, bytes_max).collect();
-    let collected = tokio::time::timeout(Duration::from_millis(BODY_MS_MAX), collected)
-        .await
-        .map_err(|_| Problem::invalid_field("", texts::body_late()))?;
-    let bytes = collected.map_err(|error| {
-        if error.is::<LengthLimitError>() {
-            Problem::new(Code::TooLarge)
-        } else {
-            Problem::invalid_field("", texts::body_cut())
-        }
-    })?;
-    Ok(bytes.to_bytes())
+    bodies::reserve(parts, needed)?;
+    parse(bytes)
 }
 
 /// Parses the required `Idempotency-Key` header; fails with 400.

@@ -38,7 +38,7 @@ fn wrong_credential() -> Problem {
 pub(super) async fn open(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
     let address = client_address(request.extensions());
     let (parts, body) = request.into_parts();
-    let body = precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?;
+    let body = precheck::body(&parts, body, JSON_BYTES_MAX).await?;
     let offered = session::SignInBody::parse(&body)?;
     let attempt = attempt(&parts.headers)?;
     // Run to completion even if the client disconnects. Otherwise a wrong password could cost a hash computation

@@ -67,8 +67,7 @@ async fn certifier_step(
     request: Request,
     form_step: impl FnOnce(u32, StepRequest) -> FormStep,
 ) -> Result<Response, Problem> {
-    let (parts, body) = request.into_parts();
-    let write = read_request(&parts, body).await?;
+    let write = read_request(&state, &caller, Role::certifies, request).await?;
     let step = steps::StepBody::parse(&write.body)?;
     conditional_on_revision(&write)?;
     let check = |view: &dyn api_reads::ports::StateView| {
@@ -90,8 +89,7 @@ pub(super) async fn review(
     Path((contest, station)): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (parts, body) = request.into_parts();
-    let write = read_request(&parts, body).await?;
+    let write = read_request(&state, &caller, Role::reviews, request).await?;
     conditional_on_revision(&write)?;
     let (target, form) = precheck::check_state(&state, |view| {
         let known = contest_named(view, &contest).ok();
@@ -117,8 +115,7 @@ pub(super) async fn photos(
     Path((contest, station)): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (parts, body) = request.into_parts();
-    let write = read_request(&parts, body).await?;
+    let write = read_request(&state, &caller, Role::reports, request).await?;
     let attachments = steps::PhotosBody::parse(&write.body)?;
     conditional_on_revision(&write)?;
     let target = precheck::check_state(&state, |view| {

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use api_contract::dto::body::parse;
 use api_contract::dto::flags::Subject;
 use api_contract::dto::plain::PlainBody;
 use api_contract::dto::{outcome, submission};
@@ -11,7 +10,6 @@ use api_contract::limits::JSON_BYTES_MAX;
 use api_http::address::client_address;
 use api_reads::ports::StateView;
 use axum::Extension;
-use axum::body::Body;
 use axum::extract::{Path, Request, State};
 use axum::http::request::Parts;
 use axum::response::Response;
@@ -62,12 +60,20 @@ pub(super) struct FormWrite {
     pub(super) body: Value,
 }
 
-pub(super) async fn read_request(parts: &Parts, body: Body) -> Result<FormWrite, Problem> {
-    parse_request(parts, &precheck::bytes(&parts.headers, body, JSON_BYTES_MAX).await?)
+/// Checks the caller's role, then reads the request.
+pub(super) async fn read_request(
+    state: &HandlerState,
+    caller: &Caller,
+    role_allowed: fn(Role) -> bool,
+    request: Request,
+) -> Result<FormWrite, Problem> {
+    precheck::role(state, caller, role_allowed).await?;
+    let (parts, body) = request.into_parts();
+    parse_request(&parts, &precheck::bytes(&parts, body, JSON_BYTES_MAX).await?)
 }
 
 fn parse_request(parts: &Parts, bytes: &[u8]) -> Result<FormWrite, Problem> {
-    let body = parse(bytes)?;
+    let body = precheck::value(parts, bytes, JSON_BYTES_MAX)?;
     let key = precheck::key(&parts.headers)?;
     let precondition = precheck::precondition(&parts.headers)?;
     let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), precondition, &body);
@@ -151,14 +157,15 @@ pub(super) async fn put(
 ) -> Result<Response, Problem> {
     let names = (contest.as_str(), station.as_str());
     let address = client_address(request.extensions());
+    precheck::role(&state, &caller, Role::reports).await?;
     let (parts, body) = request.into_parts();
-    let bytes = precheck::bytes(&parts.headers, body, JSON_BYTES_MAX).await?;
+    let bytes = precheck::bytes(&parts, body, JSON_BYTES_MAX).await?;
     let plain = check_plain(&state, &caller, names, &parts, &bytes);
     let CheckedForm { request, expected, target, submission } = match plain {
         Some(checked) => checked,
         None => Box::pin(check(&state, &caller, names, parse_request(&parts, &bytes)?)).await?,
     };
-    // Release the connection's read buffer before the long wait for the commit.
+    // Release the connection's read buffer and the body before the long wait for the commit.
     drop((parts, bytes));
     state.limit_write_rate(&caller.account, expected != Precondition::Absent, request.key, address)?;
     let form = submission.form.clone();

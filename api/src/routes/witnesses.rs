@@ -20,9 +20,9 @@ use transparency::checkpoint::Statement;
 use transparency::keys::KeyList;
 use transparency::reader::has_history;
 
+use super::HandlerState;
 use super::bodies::json_body;
 use super::log::in_pool;
-use super::{HandlerState, precheck};
 
 /// Maximum length of a witness's verifier key, in bytes. The key includes a name, which every cosignature repeats.
 const KEY_BYTES_MAX: usize = 255;
@@ -86,7 +86,7 @@ pub(super) async fn cosign(
     request: Request,
 ) -> Result<StatusCode, Problem> {
     let (parts, body) = request.into_parts();
-    let bytes = precheck::any_bytes(&parts.headers, body, NOTE_BYTES_MAX).await?;
+    let bytes = api_desk::bodies::read(&parts, body, NOTE_BYTES_MAX).await?;
     let note = std::str::from_utf8(&bytes).ok().and_then(|text| Note::parse(text).ok());
     let signed = note
         .and_then(|note| Some((Statement::parse(&note.text).filter(|text| text.totals.is_some())?, note)));

@@ -3,6 +3,8 @@
 //! In that file, a call (`listener METHOD path`) is followed by bodies (`> JSON`), and each body by its answer. `LONG`
 //! stands for a text of 5,000 bytes. The order of errors is no part of the contract, so they are sorted.
 
+mod budget;
+
 use serde_json::Value;
 
 use super::world::{World, call, uuid};

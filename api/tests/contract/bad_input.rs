@@ -132,7 +132,7 @@ async fn malformed_precondition_or_idempotency_key_is_refused() {
     refused(&reply, 400, "bad-request");
     for body in [json!({}), json!({"reason": ""}), json!({"reason": 1}), json!({"reason": "x", "y": 1})] {
         let headers = [good_key, ("if-match", "\"1\"")];
-        let reply = world.by(&token, "POST", &holds, &headers, Some(&body)).await;
+        let reply = world.by(&world.token("pengesah").await, "POST", &holds, &headers, Some(&body)).await;
         refused(&reply, 400, "bad-request");
     }
 }

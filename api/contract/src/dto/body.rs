@@ -84,6 +84,28 @@ pub fn parse(bytes: &[u8]) -> Result<Value, Problem> {
     }
 }
 
+/// Estimates the memory that [`parse`] needs for these bytes, without allocating. A short value such as `{"a":0}` takes
+/// sixty times its text.
+pub fn parsed_bytes(bytes: &[u8]) -> usize {
+    /// A value with its key, and its part of the spare capacity of its container.
+    const VALUE_BYTES: usize = 160;
+    /// The smallest allocation of an object or a list.
+    const CONTAINER_BYTES: usize = 192;
+    let (mut total, mut in_string, mut is_escaped) = (bytes.len(), false, false);
+    for byte in bytes {
+        match byte {
+            _ if is_escaped => is_escaped = false,
+            b'\\' if in_string => is_escaped = true,
+            b'"' => in_string = !in_string,
+            _ if in_string => {}
+            b',' => total += VALUE_BYTES,
+            b'{' | b'[' => total += CONTAINER_BYTES + VALUE_BYTES,
+            _ => {}
+        }
+    }
+    total
+}
+
 /// Canonical JSON: keys in byte order, no white space. Equal bodies give equal text, unless they contain fractions or
 /// numbers beyond 64 bits. No endpoint accepts such numbers.
 pub fn canonical(value: &Value) -> String {
@@ -101,6 +123,14 @@ mod tests {
         for text in [r#"{"a":1,"a":1}"#, r#"{"a":[{"b":{"c":1,"c":2}}]}"#] {
             assert!(parse(text.as_bytes()).is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn memory_estimate_counts_values_but_not_the_content_of_strings() {
+        let overhead = |text: &str| parsed_bytes(text.as_bytes()) - text.len();
+        assert_eq!(overhead(r#"["{[,\",{"]"#), overhead("[0]"));
+        assert_eq!(overhead(r#"["\\",{},0]"#), overhead("[0,{},0]"));
+        assert!(overhead("[0,0]") - overhead("[0]") >= 2 * size_of::<Value>());
     }
 
     #[test]

@@ -7,6 +7,7 @@ use http::StatusCode;
 
 use super::blocks::{Block, Section};
 use super::frame::Frame;
+use crate::bodies::BodyError;
 
 /// An error to show instead of a page.
 #[derive(Debug)]
@@ -21,6 +22,16 @@ pub(super) struct Failure {
     pub(super) needs_sign_in: bool,
     /// Whether the submission may have been applied, or may still be. A retry must then reuse the idempotency key.
     pub(super) is_outcome_unknown: bool,
+}
+
+impl From<BodyError> for Failure {
+    fn from(error: BodyError) -> Self {
+        match error {
+            BodyError::TooLarge | BodyError::Unreadable => Self::unreadable(),
+            BodyError::Late => Self::bad_request("Isian tidak tiba pada waktunya. Kirim ulang."),
+            BodyError::Overloaded => Self::overloaded(),
+        }
+    }
 }
 
 impl Failure {

@@ -9,6 +9,7 @@ use api_contract::dto::master::{AccountEntry, AccountsBody, Defined};
 use api_contract::dto::regions::RegionPage;
 use api_contract::dto::status::Status;
 use api_contract::dto::text::grouped;
+use api_contract::limits::BULK_BYTES_MAX;
 use api_contract::loading::Comparison;
 use api_contract::loading::register::Register;
 use axum::extract::{FromRequest as _, FromRequestParts as _, Multipart, Request, State};
@@ -20,11 +21,12 @@ use tally::ids::hex;
 use super::blocks::{Block, Field, Form, FormMethod, Kind, Row, Section, Table, columns};
 use super::failure::Failure;
 use super::frame::{self, Frame, Notice};
-use super::session::{FormPost, with_body_timeout};
+use super::session::FormPost;
 use super::state::BackOffice;
 use super::uploads::{self, Upload};
 use super::visitor::Visitor;
 use super::{accounts, exports, sms_codes};
+use crate::bodies::{self, BodyError};
 
 /// An uploaded account with its activation code and, if it has one, its SMS code.
 struct NewCodes {
@@ -54,14 +56,23 @@ pub(super) fn upload_section(key: uuid::Uuid) -> Section {
 
 /// Parses a multipart form into its fields and its file.
 async fn read_multipart(request: Request) -> Result<(Vec<(String, String)>, Option<Bytes>), Failure> {
+    let (parts, body) = request.into_parts();
+    let bytes = bodies::read(&parts, body, BULK_BYTES_MAX).await.map_err(|error| {
+        let advice =
+            "Berkas lebih besar daripada 4 MB. Bagi menjadi beberapa berkas, atau pakai rakit import.";
+        if error == BodyError::TooLarge { Failure::bad_request(advice) } else { error.into() }
+    })?;
+    // The parser copies the body into its buffer, and from there into the fields.
+    bodies::reserve(&parts, 2 * bytes.len())?;
+    let request = Request::from_parts(parts, bytes.into());
     let mut multipart = Multipart::from_request(request, &()).await.map_err(|_| Failure::unreadable())?;
     let (mut fields, mut file) = (Vec::new(), None);
-    while let Some(field) = multipart.next_field().await.map_err(|error| multipart_failure(&error))? {
+    while let Some(field) = multipart.next_field().await.map_err(|_| Failure::unreadable())? {
         let name = field.name().unwrap_or_default().to_owned();
         if name == "berkas" {
-            file = Some(field.bytes().await.map_err(|error| multipart_failure(&error))?);
+            file = Some(field.bytes().await.map_err(|_| Failure::unreadable())?);
         } else {
-            fields.push((name, field.text().await.map_err(|error| multipart_failure(&error))?));
+            fields.push((name, field.text().await.map_err(|_| Failure::unreadable())?));
         }
     }
     Ok((fields, file))
@@ -72,8 +83,11 @@ pub(super) async fn upload(State(desk): State<BackOffice>, request: Request) -> 
     let (mut parts, body) = request.into_parts();
     super::session::refuse_foreign(&parts)?;
     let visitor = Visitor::from_request_parts(&mut parts, &desk).await?;
-    let request = Request::from_parts(parts, body);
-    let (fields, file) = with_body_timeout(read_multipart(request)).await??;
+    // The API would refuse other roles too, but only after the file has been read and decompressed.
+    if !visitor.is(&["super_admin"]) {
+        return Err(Failure::forbidden());
+    }
+    let (fields, file) = read_multipart(Request::from_parts(parts, body)).await?;
     let posted = FormPost::with(visitor, fields)?;
     let file = file
         .filter(|file| !file.is_empty())
@@ -90,10 +104,6 @@ pub(super) async fn upload(State(desk): State<BackOffice>, request: Request) -> 
 /// and SMS codes.
 async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Defined, Vec<NewCodes>), Failure> {
     let client = &posted.visitor.client;
-    // Check the role early. The API would refuse other roles too, but only after the costly decompression of the file.
-    if !posted.visitor.is(&["super_admin"]) {
-        return Err(Failure::forbidden());
-    }
     let (kind, slot) = (posted.text("jenis").to_owned(), exports::take_slot(&posted.visitor)?);
     let read = tokio::task::spawn_blocking(move || (uploads::read(&kind, file), slot)).await;
     let (upload, _slot) = read.map_err(|_| Failure::unreadable())?;
@@ -159,15 +169,6 @@ fn retry_page(visitor: &Visitor, failure: &Failure, key: uuid::Uuid) -> Response
 
 fn no_code() -> Failure {
     Failure::internal("Simpul ini tidak dapat membuat kode sekarang. Coba simpul lain.")
-}
-
-fn multipart_failure(error: &axum::extract::multipart::MultipartError) -> Failure {
-    if error.status() == http::StatusCode::PAYLOAD_TOO_LARGE {
-        return Failure::bad_request(
-            "Berkas lebih besar daripada 4 MB. Bagi menjadi beberapa berkas, atau pakai rakit import.",
-        );
-    }
-    Failure::unreadable()
 }
 
 fn result_page(visitor: &Visitor, defined: &Defined, issued: &[NewCodes]) -> Response {

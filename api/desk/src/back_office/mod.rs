@@ -40,7 +40,7 @@ mod uploads;
 mod urls;
 mod visitor;
 
-use api_contract::limits::{BULK_BYTES_MAX, JSON_BYTES_MAX};
+use api_contract::limits::BULK_BYTES_MAX;
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::middleware::{Next, from_fn};
@@ -80,7 +80,6 @@ pub fn router(routes: Router, is_demo: impl Fn() -> bool + Send + Sync + 'static
         .route("/meja/profil", get(profile::page).post(profile::change))
         .route("/meja/{*rest}", get(async || Failure::not_found()))
         .with_state(BackOffice::new(routes, is_demo))
-        .layer(DefaultBodyLimit::max(JSON_BYTES_MAX))
         .layer(from_fn(seal))
 }
 

@@ -3,9 +3,7 @@
 //! A cross-site request can change nothing. The cookie is same-site, every form carries a CSRF token derived from the
 //! session token, and requests that the browser marks as cross-origin are refused.
 
-use std::time::Duration;
-
-use api_contract::limits::BODY_MS_MAX;
+use api_contract::limits::JSON_BYTES_MAX;
 use axum::extract::{FromRequest, FromRequestParts, Request};
 use axum::response::{IntoResponse as _, Response};
 use http::request::Parts;
@@ -15,6 +13,7 @@ use super::places::scope_name;
 use super::state::BackOffice;
 use super::visitor::Visitor;
 use super::{resubmit, transport};
+use crate::bodies;
 use crate::forgery::{cookie, foreign, proof_of, same};
 
 pub(super) const SESSION_COOKIE: &str = "__Host-rakit";
@@ -38,6 +37,7 @@ impl FromRequestParts<BackOffice> for Visitor {
         let csrf = proof_of(&token);
         let client = transport::client(&desk.routes, &parts.extensions, Some(token));
         let account = client.me().await.map_err(Failure::from)?.value;
+        bodies::charge_to(&parts.extensions, &account.username);
         let scope_name = scope_name(&client, &account.scope).await;
         let host = parts.headers.get(http::header::HOST).and_then(|host| host.to_str().ok());
         let host = host
@@ -82,18 +82,9 @@ impl FromRequest<BackOffice> for FormPost {
     }
 }
 
-pub(super) async fn with_body_timeout<T>(body: impl Future<Output = T>) -> Result<T, Failure> {
-    let limit = Duration::from_millis(BODY_MS_MAX);
-    tokio::time::timeout(limit, body)
-        .await
-        .map_err(|_| Failure::bad_request("Isian tidak tiba pada waktunya. Kirim ulang."))
-}
-
 /// Parses a URL-encoded form body.
 pub(super) async fn fields(request: Request) -> Result<Vec<(String, String)>, Failure> {
-    let form = axum::Form::<Vec<(String, String)>>::from_request(request, &());
-    let form = with_body_timeout(form).await?;
-    form.map(|axum::Form(fields)| fields).map_err(|_| Failure::unreadable())
+    Ok(bodies::read_fields(request, JSON_BYTES_MAX).await?)
 }
 
 impl FormPost {

@@ -13,7 +13,8 @@ use tokio::time::timeout;
 
 /// The `nice` value of decoder threads. The public listener's threads use the same value.
 const NICENESS: i32 = 10;
-/// Memory budget for all running decoders together. One image of the largest allowed size needs most of it.
+/// Memory budget for all running decoders, and for their results until those are stored. One image of the largest
+/// allowed size needs most of it.
 const MEMORY_BYTES_MAX: u32 = 512 * 1024 * 1024;
 const TURN_MAX: Duration = Duration::from_millis(UPLOAD_TURN_MS_MAX);
 
@@ -51,11 +52,12 @@ impl Decoders {
 }
 
 impl DecoderPermit {
-    /// Runs `work` on its own thread. The permit is released when the work ends, even if the caller gives up earlier.
+    /// Runs `work` on its own thread. Returns the result with the reserved memory. If the caller gives up, the memory
+    /// is released when the work ends.
     pub(super) async fn run<T: Send + 'static>(
         self,
         work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<T, Problem> {
+    ) -> Result<(T, OwnedSemaphorePermit), Problem> {
         let (reply, answer) = oneshot::channel();
         let started = std::thread::Builder::new().name("photos".to_owned()).spawn(move || {
             // On Linux this affects only the calling thread.
@@ -63,9 +65,10 @@ impl DecoderPermit {
                 tracing::debug!(niceness = NICENESS, "cannot lower the thread's priority");
             }
             let done = work();
-            drop(self.0);
+            let [memory, thread] = self.0;
+            drop(thread);
             // Ignore a failed send: it only means that the request was cancelled.
-            drop(reply.send(done));
+            drop(reply.send((done, memory)));
         });
         if let Err(error) = started {
             tracing::error!(%error, "cannot start a thread to decode an upload; check the limit of tasks");
@@ -90,14 +93,23 @@ mod tests {
         let permit = decoders.reserve(u64::MAX).await.unwrap();
         let problem = permit.run(|| assert!(std::env::args().count() == 0)).await.unwrap_err();
         assert_eq!(problem.code, Code::InvalidForm);
-        assert_eq!(decoders.reserve(u64::MAX).await.unwrap().run(|| 7).await.unwrap(), 7);
+        assert_eq!(decoders.reserve(u64::MAX).await.unwrap().run(|| 7).await.unwrap().0, 7);
+    }
+
+    #[tokio::test]
+    async fn result_of_a_decoder_keeps_its_memory_but_not_its_thread() {
+        let decoders = Decoders::new(1);
+        let _result =
+            decoders.reserve((MEMORY_BYTES_MAX - 1).into()).await.unwrap().run(|| ()).await.unwrap();
+        assert!(decoders.reserve(2).now_or_never().is_none());
+        assert!(decoders.reserve(1).now_or_never().is_some());
     }
 
     #[tokio::test]
     async fn decoder_lowers_only_its_own_priority() {
         let niceness = || rustix::process::getpriority_process(None).unwrap();
         let before = niceness();
-        assert!(Decoders::new(1).reserve(1).await.unwrap().run(niceness).await.unwrap() >= 10);
+        assert!(Decoders::new(1).reserve(1).await.unwrap().run(niceness).await.unwrap().0 >= 10);
         assert_eq!(niceness(), before);
     }
 

@@ -32,7 +32,7 @@ use decoder::Decoders;
 use slots::UploadSlots;
 use tally::ids::AccountId;
 use tally::units;
-use tokio::sync::Semaphore;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Chunk size for reading an upload's temporary file.
 const PART_BYTES: usize = 256 * 1024;
@@ -108,15 +108,18 @@ pub async fn receive(
     let unpacked = if found == Some(MediaType::Jpeg) { 0 } else { UNPACKED_BYTES };
     let measured =
         check_whole_file(intake, file.as_ref(), size, unpacked, move |bytes| measure(found, &bytes));
-    let memory = measured.await?.map_err(|fault| fault.problem())?.max(unpacked);
+    let memory = measured.await?.0.map_err(|fault| fault.problem())?.max(unpacked);
     // Scan for viruses before checking the media type, so that malware is logged even if the declared type is wrong.
     let scan = virus_scan::scan(ports, file.as_ref()).await?;
     let matches = |found: &MediaType| announced.media_type.is_none_or(|announced| announced == *found);
     let media_type = found.filter(matches).ok_or_else(wrong_type)?;
     let cleaned =
         check_whole_file(intake, file.as_ref(), size, memory, move |bytes| clean(media_type, bytes));
-    let (media_type, bytes) = cleaned.await?.map_err(|fault| fault.problem())?;
-    drop(file);
+    let (cleaned, mut reserved) = cleaned.await?;
+    let (media_type, bytes) = cleaned.map_err(|fault| fault.problem())?;
+    // The file stays within the decoders' memory while it waits for a slow disk or store.
+    let _kept = reserved.split(bytes.len().min(reserved.num_permits()));
+    drop((reserved, file));
     Ok(ports.attachments.store(bytes, media_type, scan).await?)
 }
 
@@ -128,7 +131,7 @@ async fn check_whole_file<T: Send + 'static>(
     size: u64,
     memory: u64,
     work: impl FnOnce(Bytes) -> T + Send + 'static,
-) -> Result<T, Problem> {
+) -> Result<(T, OwnedSemaphorePermit), Problem> {
     let permit = intake.decoders.reserve(size + memory).await?;
     let bytes = read_whole(file, size).await?;
     permit.run(move || work(bytes)).await

@@ -57,3 +57,13 @@ async fn connection_stays_open_after_a_complete_body() {
         assert!(read_all(&mut client).await.contains("HTTP/1.1 200 "), "{path} {rest:?}");
     }
 }
+
+#[tokio::test]
+async fn client_that_sends_a_whole_refused_batch_reads_the_refusal() {
+    let running = start(generous_limits(), Arc::new(Plain), Gate::default());
+    let rest = format!("Content-Length: {}\r\n\r\n{}", 4 * MEGABYTE, "x".repeat(4 * MEGABYTE));
+    let mut client = connect(&running).await;
+    client.write_all(&post("/forbidden", &rest)).await.unwrap();
+    let head = read_head(&mut client).await;
+    assert!(head.starts_with("HTTP/1.1 403 ") && !head.contains("connection: close"), "{head}");
+}

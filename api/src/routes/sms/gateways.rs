@@ -94,9 +94,8 @@ pub(in crate::routes) async fn report(
 ) -> Result<Response, Problem> {
     only_gateways(&caller)?;
     let (head, body) = request.into_parts();
-    let report: GatewayReport =
-        serde_json::from_value(precheck::body(&head.headers, body, BULK_BYTES_MAX).await?)
-            .map_err(|_| Problem::invalid_field("", texts::gateway_report_wrong()))?;
+    let report: GatewayReport = serde_json::from_value(precheck::body(&head, body, BULK_BYTES_MAX).await?)
+        .map_err(|_| Problem::invalid_field("", texts::gateway_report_wrong()))?;
     if report.rejections.len() > REJECTIONS_MAX || !report.rejections.iter().all(is_short) {
         return Err(Problem::invalid_field("/rejections", texts::gateway_report_too_large()));
     }

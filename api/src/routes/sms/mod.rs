@@ -133,7 +133,7 @@ pub(super) async fn submit(
 ) -> Result<Response, Problem> {
     only_gateways(&caller)?;
     let (head, body) = request.into_parts();
-    let (parts, sent_at) = SmsBody::parse(&precheck::body(&head.headers, body, JSON_BYTES_MAX).await?)?;
+    let (parts, sent_at) = SmsBody::parse(&precheck::body(&head, body, JSON_BYTES_MAX).await?)?;
     // A rejection is final, so it must not be based on a stale view.
     let view = state.linearizable().await?;
     if state.api.0.sms.numbers(view.as_ref())?.is_empty() {
