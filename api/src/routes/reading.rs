@@ -112,7 +112,12 @@ pub(super) async fn status(State(state): State<HandlerState>, params: Params) ->
     let master_data = ledger.master_data;
     // Do not reveal node addresses to the public.
     let for_officers = state.listener == super::Listener::Officer;
+    let epochs = view.epochs()?.into_iter().filter(|(_, record)| record.cluster != ledger.cluster);
+    let mut earlier_clusters: Vec<String> =
+        epochs.map(|(_, record)| tally::ids::hex(&record.cluster)).collect();
+    earlier_clusters.dedup();
     let status = Status {
+        earlier_clusters,
         master_data_index: Some(master_data.index).filter(|index| *index > 0),
         rehearsal: master_data.rehearsal.map(|rehearsal| rehearsal.index),
         rehearsal_ended_at: master_data.rehearsal_ended_at.map(api_contract::dto::text::time),

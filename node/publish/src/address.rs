@@ -219,6 +219,10 @@ impl SitePath {
         log_media(&self.text).is_some()
     }
 
+    pub(super) fn is_attachment(&self) -> bool {
+        self.as_str().starts_with("/api/v1/attachments/")
+    }
+
     /// The file's path relative to a version's directory, with forward slashes.
     pub fn file(&self) -> String {
         let rest = self.text.trim_start_matches('/');

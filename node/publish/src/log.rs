@@ -32,8 +32,6 @@ pub(super) struct LogCopy<'r> {
     pub(super) site: &'r Site,
     /// Whether this is the last publishing round.
     pub(super) is_last: bool,
-    /// Whether the previously published version comes from the cluster's current epoch.
-    pub(super) is_same_epoch: bool,
 }
 
 fn put(draft: &mut Draft<'_>, path: &str, bytes: Bytes, index: u64) -> Result<(), Failure> {
@@ -75,7 +73,7 @@ impl LogCopy<'_> {
         let before = published(draft, CHECKPOINT).zip(published(draft, TOTALS));
         let former = draft.release_log();
         let before = before.filter(|(checkpoint, _)| {
-            view.as_ref().map_or(self.is_same_epoch, |view| view.origin() == checkpoint.statement.origin)
+            view.as_ref().is_none_or(|view| view.origin() == checkpoint.statement.origin)
         });
         let is_behind = |view: &LogView| {
             before.as_ref().is_some_and(|(checkpoint, totals)| {

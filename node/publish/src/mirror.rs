@@ -31,18 +31,14 @@ pub struct Mirror {
     uploaded: Option<Manifest>,
 }
 
-fn is_attachment(path: &SitePath) -> bool {
-    path.as_str().starts_with("/api/v1/attachments/")
-}
-
 /// The object key for a URL path. An attachment's key has no file extension, because its URL has none and a CDN could
 /// not add it.
 fn key(path: &SitePath) -> String {
-    if is_attachment(path) { path.as_str().trim_start_matches('/').to_owned() } else { path.file() }
+    if path.is_attachment() { path.as_str().trim_start_matches('/').to_owned() } else { path.file() }
 }
 
 fn headers(path: &SitePath) -> Headers {
-    let is_attachment = is_attachment(path);
+    let is_attachment = path.is_attachment();
     Headers {
         media_type: path.media().name(),
         cache: if is_attachment { ATTACHMENT_CACHE } else { PAGE_CACHE },
@@ -61,17 +57,19 @@ impl Mirror {
     }
 
     /// Updates the bucket to `version`. Returns the number of uploaded files, or `None` if the bucket was up to date.
-    pub async fn update(&mut self, version: &Base) -> Result<Option<usize>, Failure> {
+    /// The bucket must hold the site of the version's cluster, or of one in `replaceable`.
+    pub async fn update(&mut self, version: &Base, replaceable: &[String]) -> Result<Option<usize>, Failure> {
         let (stored, pending) = match self.uploaded.take() {
             Some(uploaded) => (Some(uploaded), None),
             None => self.read_lists().await?,
         };
         let Manifest { state, entries } = &version.manifest;
         if let Some(shown) = pending.as_ref().or(stored.as_ref()) {
-            self.check_succession(&shown.state, state)?;
+            self.check_succession(&shown.state, state, replaceable)?;
         }
-        let is_same_state =
-            |stored: &Manifest| (stored.state.epoch, stored.state.whole) == (state.epoch, state.whole);
+        let is_same_state = |Manifest { state: shown, .. }: &Manifest| {
+            (&shown.cluster, shown.epoch, shown.whole) == (&state.cluster, state.epoch, state.whole)
+        };
         let is_settled = pending.is_none() && stored.as_ref().is_some_and(is_same_state);
         let [stored_entries, mut touched] =
             [stored.clone(), pending].map(|list| list.map_or_else(Entries::new, |list| list.entries));
@@ -108,15 +106,15 @@ impl Mirror {
         self.bucket.upload(&key(path), headers(path), || read_part(&mut file)).await
     }
 
-    fn check_succession(&self, shown: &State, next: &State) -> Result<(), Failure> {
+    fn check_succession(&self, shown: &State, next: &State, replaceable: &[String]) -> Result<(), Failure> {
         let (url, ours, theirs) = (self.bucket.url(), &shown.cluster, &next.cluster);
-        if ours != theirs {
+        if ours != theirs && !replaceable.contains(ours) {
             return Err(Failure::precondition(text!(
-                "{url}: berisi klaster {ours}, bukan {theirs}; pilih awalan lain",
-                "{url}: holds cluster {ours}, not {theirs}; choose another prefix"
+                "{url}: berisi klaster {ours}, bukan {theirs}; pilih awalan lain, atau ganti situsnya dengan --take-over {ours}",
+                "{url}: holds cluster {ours}, not {theirs}; choose another prefix, or replace its site with --take-over {ours}"
             )));
         }
-        if (next.epoch, next.index) < (shown.epoch, shown.index) {
+        if ours == theirs && (next.epoch, next.index) < (shown.epoch, shown.index) {
             return Err(Failure::unavailable(text!(
                 "{url}: isinya lebih baru daripada jawaban simpul, jadi tidak diubah",
                 "{url}: its content is newer than the answers of the nodes, so it stays"

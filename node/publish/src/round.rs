@@ -88,6 +88,9 @@ pub struct Publication {
     memory: Memory,
     backlog: Backlog,
     contests: Option<ContestList>,
+    /// The cluster that the operator has allowed to be replaced.
+    take_over: Option<String>,
+    replaceable: Vec<String>,
 }
 
 struct RoundInputs {
@@ -112,7 +115,20 @@ impl Publication {
             memory: Memory::default(),
             backlog: Backlog::default(),
             contests: None,
+            take_over: None,
+            replaceable: Vec::new(),
         })
+    }
+
+    /// Allows replacing the site of this cluster, although the nodes do not continue it.
+    #[must_use]
+    pub fn taking_over(self, take_over: Option<String>) -> Self {
+        Self { take_over, ..self }
+    }
+
+    /// The other clusters whose site the last round's version may replace.
+    pub fn replaceable(&self) -> &[String] {
+        &self.replaceable
     }
 
     pub const fn current(&self) -> Option<&Base> {
@@ -176,10 +192,8 @@ impl Publication {
             }
         }
         self.backlog.fetch(&self.source, &mut draft, &self.plan, is_full_check).await?;
-        let is_same_epoch =
-            self.base.as_ref().is_some_and(|base| base.manifest.state.epoch == begin.status.epoch);
         let is_last = self.plan.files_max.is_none();
-        LogCopy { site: &self.source.log, is_last, is_same_epoch }.write(&mut draft).await?;
+        LogCopy { site: &self.source.log, is_last }.write(&mut draft).await?;
         begin.contests.describe_unlisted(&self.source, &mut draft).await?;
         stand_ins(&mut draft, &begin, self.site)?;
         let state = self.state(&draft, &begin, &unsettled);
@@ -196,17 +210,26 @@ impl Publication {
     /// Reads the cluster's status and contests from a node that is not behind the published version.
     async fn begin(&mut self) -> Result<RoundInputs, Failure> {
         let status = self.source.status().await?;
-        let shown = self.base.as_ref().map(|base| &base.manifest.state);
-        if let Some(shown) = shown.filter(|shown| shown.cluster != status.cluster) {
-            let (root, ours, theirs) = (self.directory.root().display(), &shown.cluster, &status.cluster);
-            return Err(Failure::precondition(text!(
-                "{root}: berisi klaster {ours}, bukan {theirs}; pilih direktori lain",
-                "{root}: holds cluster {ours}, not {theirs}; choose another directory"
-            )));
+        self.replaceable = status.earlier_clusters.iter().chain(&self.take_over).cloned().collect();
+        let is_same_history = |shown: &State| shown.cluster == status.cluster && shown.epoch == status.epoch;
+        if let Some(base) = self.base.as_mut().filter(|base| !is_same_history(&base.manifest.state)) {
+            let (root, ours, theirs) =
+                (self.directory.root().display(), &base.manifest.state.cluster, &status.cluster);
+            if ours != theirs && !self.replaceable.contains(ours) {
+                return Err(Failure::precondition(text!(
+                    "{root}: berisi klaster {ours}, bukan {theirs}; pilih direktori lain, atau ganti situsnya dengan --take-over {ours}",
+                    "{root}: holds cluster {ours}, not {theirs}; choose another directory, or replace its site with --take-over {ours}"
+                )));
+            }
+            // Any old file may show forms that a restore or recovery lost, so none may serve as a fallback. Only
+            // attachments are reused: they are named by their content, and published only if a form names them.
+            base.manifest.entries.retain(|path, _| path.is_attachment());
+            self.backlog = Backlog::default();
+            self.contests = None;
         }
-        // Ignore the last published state if it is from another epoch. Log indexes from different epochs are not
-        // comparable, and the old ones may be higher.
-        let shown = shown.filter(|shown| shown.epoch == status.epoch);
+        // Log indexes from different epochs are not comparable, and the old ones may be higher.
+        let shown =
+            self.base.as_ref().map(|base| &base.manifest.state).filter(|shown| is_same_history(shown));
         let floor = shown.into_iter().flat_map(|shown| &shown.contests).map(|contest| contest.index).max();
         let floor = floor.max(status.master_data_index).unwrap_or(0);
         let releases: BTreeSet<_> = status.nodes.iter().filter_map(|node| node.release.clone()).collect();
@@ -221,7 +244,7 @@ impl Publication {
 
     /// Whether this round must request every page. True in the first round, and periodically after that. Also true
     /// after names, templates or the staleness notice change, because they alter pages without raising any region's
-    /// change count.
+    /// change count. A new epoch has dropped the list of contests, which has the same effect.
     fn checks_everything(&self, begin: &RoundInputs) -> bool {
         let Some((base, full_check_at)) = self.base.as_ref().zip(self.memory.full_check_at) else {
             return true;
@@ -231,7 +254,6 @@ impl Publication {
         full_check_at.elapsed() >= self.plan.recheck
             || begin.releases != self.memory.releases
             || begin.status.master_data_index != self.memory.master_data_index
-            || begin.status.epoch != base.manifest.state.epoch
             || contests.is_none_or(|known| known.etag != begin.contests.metadata.etag)
             || entries.values().any(|entry| entry.late)
     }

@@ -4,8 +4,10 @@ use kit::command::CommandOutput;
 use kit::seaweed::Seaweed;
 use serde_json::Value;
 use tests::client::send;
+use tests::cluster::serve;
+use tests::files::text;
 use tests::pictures::sha256;
-use tests::program::{command, run};
+use tests::program::{command, path_of, rakit, run};
 
 use super::{World, name, named_photo, object_store};
 
@@ -63,4 +65,40 @@ async fn publishing_to_a_bucket_is_incremental_and_keeps_unrelated_files() {
     assert!(publish(&other, &store, SITE, &[]).await.expect_code(5).stderr.contains("holds cluster"));
     store.kill();
     publish(&world, &store, SITE, &[]).await.expect_code(4);
+}
+
+#[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
+async fn restored_cluster_continues_the_prefix_without_the_lost_forms() {
+    const SITE: &str = "s3://foto/situs";
+    let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
+    let (old, officer) = (&world.cluster, world.cluster.admin(0).await);
+    let [backups, target, dir] = ["backups", "new", "situs-baru"].map(|name| old.folder().join(name));
+    old.rakit_json(&["backup", text(&backups)]).await.expect_code(0);
+    let lost = format!("situs/api/v1/attachments/{}", name(&named_photo(&officer, 0).await));
+    old.shows(0, "/api/v1/results/ppwp/0", r#""reported":1"#).await;
+    publish(&world, &store, SITE, &["--photos"]).await.expect_code(0);
+    let before = assert_whole(&world, &store).await;
+    assert!(store.has(&lost).await);
+
+    let port = kit::ports::free(1).unwrap().to_string();
+    let words = [
+        "restore",
+        text(&backups),
+        "--cluster-dir",
+        text(&target),
+        "--nodes",
+        "1",
+        "--base-port",
+        &port,
+        "--json",
+    ];
+    let nodes = kit::node::parse(&path_of("rakit"), &rakit(words).await.expect_code(0).stdout).unwrap();
+    let _processes = serve(&nodes).await;
+    let mut again = command();
+    again.args(["publish", "--upload", SITE, "--depth", "station", "--photos", "--dir", text(&dir)]);
+    run(again.args(["--public", &nodes[0].public]).envs(store.settings())).await.expect_code(0);
+    assert_ne!(assert_whole(&world, &store).await["cluster"], before["cluster"]);
+    assert!(!store.has(&lost).await);
+    assert!(publish(&world, &store, SITE, &[]).await.expect_code(5).stderr.contains("holds cluster"));
 }

@@ -6,6 +6,7 @@
 
 mod files;
 mod log;
+mod restore;
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -12,6 +12,9 @@ pub struct Status {
     pub cluster: String,
     /// The cluster's epoch. It rises with each restore or recovery.
     pub epoch: u64,
+    /// Identifiers of the clusters whose backups this cluster continues, oldest first. Present only after a restore.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier_clusters: Vec<String>,
     /// Active feature level.
     pub level: u32,
     /// Leader, if known.
@@ -74,6 +77,7 @@ impl From<Cluster> for Status {
         Self {
             cluster: status.cluster,
             epoch: status.epoch,
+            earlier_clusters: Vec::new(),
             level: status.level,
             leader: status.leader,
             nodes: nodes.collect(),

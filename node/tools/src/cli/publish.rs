@@ -35,6 +35,10 @@ pub struct Arguments {
     /// | Unggah juga setiap versi ke alamat S3 ini
     #[arg(long, value_name = "URL")]
     upload: Option<String>,
+    /// Replace the site of this other cluster; not needed for a cluster that was restored from it
+    /// | Ganti situs milik klaster lain ini; tidak perlu bagi klaster yang dipulihkan darinya
+    #[arg(long, value_name = "CLUSTER")]
+    take_over: Option<String>,
     #[command(flatten)]
     target: Target,
     /// Deepest level to publish; a district's page lists its villages, and the next level has ten times as many files
@@ -130,7 +134,7 @@ impl Publisher {
         let (Some(mirror), Some(version)) = (&mut self.mirror, self.publication.current()) else {
             return Ok(report);
         };
-        let uploaded = mirror.update(version).await?;
+        let uploaded = mirror.update(version, self.publication.replaceable()).await?;
         Ok(Report { uploaded, ..report })
     }
 }
@@ -143,9 +147,14 @@ pub fn run(arguments: &Arguments, site: SiteFiles, output: &Output) -> Result<()
         )));
     }
     let bucket = arguments.upload.as_deref().map(node_setup::bucket::settings_for).transpose()?;
-    let publication = Publication::open(&arguments.dir, arguments.source()?, arguments.plan()?, site)?;
+    let publication = Publication::open(&arguments.dir, arguments.source()?, arguments.plan()?, site)?
+        .taking_over(arguments.take_over.clone());
     block_on(async {
-        let connect = |settings| node_setup::bucket::connect(&settings, tokio::runtime::Handle::current());
+        // With an interval, the next round repeats the upload, and waiting would hold up the directory.
+        let connect = |settings| match arguments.interval {
+            None => node_setup::bucket::connect_command(&settings),
+            Some(_) => node_setup::bucket::connect(&settings, tokio::runtime::Handle::current()),
+        };
         let mirror = bucket.map(connect).transpose()?.map(Mirror::new);
         let mut publisher = Publisher { publication, mirror };
         let Some(seconds) = arguments.interval else {

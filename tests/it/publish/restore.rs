@@ -1,0 +1,64 @@
+//! The published site continues after a restore, without the forms that the restore lost.
+
+use std::fs;
+
+use kit::country::stations;
+use tests::cluster::{Cluster, serve};
+use tests::files::text;
+use tests::program::{path_of, rakit};
+use tests::wait;
+
+use super::{publish, report, shown, whole};
+
+#[tokio::test]
+async fn restored_cluster_continues_the_directory_and_others_need_the_flag() {
+    let old = Cluster::single_with_register().await;
+    let [dir, backups, target] = ["site", "backups", "new"].map(|name| old.folder().join(name));
+    let flags = ["--depth", "station", "--downloads", "nation"];
+    report(&old, 0, 90).await;
+    old.rakit_json(&["backup", text(&backups)]).await.expect_code(0);
+    shown(&old, 0..1, report(&old, 1, 80).await).await;
+    old.signed_by_all(2).await;
+    publish(&dir, &old, &flags).await.expect_code(0);
+    let before = whole(&dir);
+    let read = |file: &str| fs::read_to_string(dir.join("current").join(file)).unwrap();
+    let origin = || read("log/checkpoint").lines().next().unwrap().to_owned();
+    let old_origin = origin();
+    let is_shown = |station: &String| {
+        let page = fs::read_to_string(dir.join(format!("current/api/v1/stations/{station}/ppwp/index.json")));
+        page.is_ok_and(|page| page.contains(r#""state":"reported""#))
+    };
+    let forms = || [0, 1].map(|station| is_shown(&stations()[station]));
+    assert_eq!(forms(), [true, true]);
+
+    let port = kit::ports::free(1).unwrap().to_string();
+    let words = [
+        "restore",
+        text(&backups),
+        "--cluster-dir",
+        text(&target),
+        "--nodes",
+        "1",
+        "--base-port",
+        &port,
+        "--json",
+    ];
+    let nodes = kit::node::parse(&path_of("rakit"), &rakit(words).await.expect_code(0).stdout).unwrap();
+    let (_processes, new) = (serve(&nodes).await, &nodes[0].public);
+    for path in ["/log/checkpoint", "/log/totals"] {
+        wait::signed_note(old.http(), &format!("{new}{path}"), 1, None).await;
+    }
+    rakit([&["publish", "--dir", text(&dir), "--public", new], &flags[..]].concat()).await.expect_code(0);
+    let after = whole(&dir);
+    assert!(after["cluster"] != before["cluster"] && origin() != old_origin);
+    assert_eq!(forms(), [true, false]);
+    assert!(read("api/v1/results/ppwp/0/index.json").contains(r#""reported":1"#));
+    rakit(["verify", "results", text(&dir.join("current"))]).await.expect_code(0);
+
+    let restored = after["cluster"].as_str().unwrap();
+    let refusal = publish(&dir, &old, &["--take-over", "0123"]).await.expect_code(5);
+    assert!(refusal.stderr.contains(&format!("--take-over {restored}")), "{refusal:?}");
+    publish(&dir, &old, &[&flags[..], &["--take-over", restored]].concat()).await.expect_code(0);
+    assert!(whole(&dir)["cluster"] == before["cluster"] && origin() == old_origin);
+    assert_eq!(forms(), [true, true]);
+}
