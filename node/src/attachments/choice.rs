@@ -3,29 +3,24 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use api_contract::dto::storage::{BucketScrub, StorageStatus, storage_name};
+use api_contract::dto::storage::{BucketScrub, StorageStatus, TakeOver, storage_name};
 use api_reads::ports::OperationError;
 use bucket::{Bucket, BucketError, Folder, ScrubProgress};
 use cluster::{AttachmentStatus, ReadMode};
 use tally::command::{Command, Item, Principal};
 use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
-use tally::storage::{BUCKET_LEVEL, Storage, StorageChoice};
+use tally::storage::{BUCKET_IDENTITY_LEVEL, BUCKET_LEVEL, Storage};
 
-use super::{AttachmentStore, OwnerNote};
-
-/// Interval for reading the bucket's notes: the objects that record its owner and the scrub's progress. The reads also
-/// detect an outage while there are no uploads.
-const WATCH_INTERVAL: Duration = Duration::from_secs(5);
+use super::clones::CloneCheck;
+use super::ownership::{Ownership, refuse_claim};
+use super::{AttachmentStore, WATCH_INTERVAL};
 
 /// How long the alarm stays on after a timeout while checking that a form's attachment is stored.
 const SLOW_ALARM_TIME: Duration = Duration::from_mins(1);
 
-pub(super) const OWNER_MISSING: &str =
-    "the bucket has no owner-v1.json: bucket.url or bucket.endpoint is wrong, or the bucket was emptied";
-
 #[expect(clippy::needless_pass_by_value, reason = "`map_err` passes the error by value")]
-fn bucket_error(cause: impl ToString) -> OperationError {
+pub(super) fn bucket_error(cause: impl ToString) -> OperationError {
     OperationError::Precondition(texts::bucket_failing(cause.to_string()))
 }
 
@@ -54,12 +49,16 @@ pub(super) const fn lost_count(scrub: &BucketScrub) -> u64 {
 impl AttachmentStore {
     /// Tests access to the configured bucket. An edge needs no write permission.
     pub(super) async fn check(&self) -> Result<(), OperationError> {
-        let bucket = self.bucket.as_ref().map_err(bucket_error)?;
+        let bucket = self.configured_bucket().map_err(bucket_error)?;
         bucket.check(!self.cluster.settings().edge).await.map_err(bucket_error)
     }
 
     /// Begins or ends a move of the attachments between the nodes and the bucket.
-    pub(super) async fn set_storage(&self, storage: Storage, take_over: bool) -> Result<(), OperationError> {
+    pub(super) async fn set_storage(
+        &self,
+        storage: Storage,
+        take_over: Option<TakeOver>,
+    ) -> Result<(), OperationError> {
         let no_leader = || OperationError::Unavailable(texts::no_leader());
         let view = self.cluster.read(ReadMode::Linearizable, None).await.map_err(|_| no_leader())?;
         let read = view.ledger().and_then(|ledger| Ok((ledger.level, view.storage()?)));
@@ -68,14 +67,19 @@ impl AttachmentStore {
         if level < BUCKET_LEVEL {
             return Err(OperationError::Precondition(texts::bucket_needs_level(BUCKET_LEVEL)));
         }
-        let url = if storage == Storage::MovingToBucket {
-            self.claim(&before, take_over).await?
-        } else {
-            before.url
-        };
-        let item = Item { request: None, command: Command::SetStorage { storage, url } };
-        let answer = self.cluster.propose(Principal::Operator, vec![item]).await.pop();
-        if answer.and_then(Result::ok).ok_or_else(no_leader)?.outcome != Outcome::Done {
+        let mut commands = vec![Command::SetStorage { storage, url: before.url.clone() }];
+        if storage == Storage::MovingToBucket {
+            let bucket = self.configured_bucket().map_err(bucket_error)?;
+            let after = self.claim(&bucket, &before, take_over).await?;
+            commands = vec![Command::SetStorage { storage, url: bucket.url().to_string() }];
+            if level >= BUCKET_IDENTITY_LEVEL {
+                commands.push(Command::SetBucketIdentity { before: before.identity, after });
+            }
+        }
+        let items = commands.into_iter().map(|command| Item { request: None, command }).collect();
+        let answers: Result<Vec<_>, _> =
+            self.cluster.propose(Principal::Operator, items).await.into_iter().collect();
+        if answers.map_err(|_| no_leader())?.iter().any(|answer| answer.outcome != Outcome::Done) {
             return Err(OperationError::Precondition(texts::storage_out_of_order(storage_name(
                 before.storage,
             ))));
@@ -84,45 +88,33 @@ impl AttachmentStore {
         self.cluster.read(ReadMode::Linearizable, None).await.map(drop).map_err(|_| no_leader())
     }
 
-    /// Records this cluster and epoch as the bucket's owner, and returns the bucket's address.
-    async fn claim(&self, before: &StorageChoice, take_over: bool) -> Result<String, OperationError> {
-        let bucket = self.bucket.as_ref().map_err(bucket_error)?;
-        let (url, own) = (bucket.url().to_string(), self.own_identity());
-        let is_in_use = before.storage != Storage::Nodes;
-        if is_in_use && before.url != url && !take_over {
-            return Err(OperationError::Precondition(texts::bucket_differs(&before.url)));
-        }
-        match self.read_owner(bucket).await {
-            // A bucket that is in use has an object that names its owner, and so does any copy of that bucket. This
-            // bucket has no such object, so its address must be wrong. Fail even with `take_over`.
-            Ok(None) if is_in_use => return Err(bucket_error(OWNER_MISSING)),
-            Ok(Some(owner)) if owner != own && !take_over => {
-                return Err(OperationError::Precondition(texts::bucket_has_other_owner(
-                    owner.cluster,
-                    owner.epoch,
-                )));
-            }
-            Err(BucketError::Damaged(_)) if take_over => {}
-            read => drop(read.map_err(bucket_error)?),
-        }
-        bucket.write_note(&own).await.map_err(bucket_error)?;
-        self.state.lock().owner = OwnerNote::Found(own);
-        Ok(url)
-    }
-
     pub(super) async fn watch_bucket(self: Arc<Self>) {
+        let process = uuid::Uuid::new_v4().simple().to_string();
         loop {
             let choice = self.choice();
             if let (Ok(bucket), true) = (self.bucket(&choice), choice.storage != Storage::Nodes) {
                 // The bucket client records and logs failures itself.
-                drop(self.read_notes(bucket).await);
+                drop(self.read_notes(&bucket, &process).await);
+            } else {
+                let mut state = self.state.lock();
+                state.ownership = None;
+                state.clones = CloneCheck::Unannounced;
             }
             tokio::time::sleep(WATCH_INTERVAL).await;
         }
     }
 
-    async fn read_notes(&self, bucket: &Bucket) -> Result<(), BucketError> {
-        self.read_owner(bucket).await?;
+    async fn read_notes(&self, bucket: &Bucket, process: &str) -> Result<(), BucketError> {
+        if self.read_ownership(bucket).await? == Ownership::Own && !self.cluster.settings().edge {
+            // A failure of one must not skip the others. The next round repeats all.
+            drop(tokio::join!(
+                refuse_claim(bucket),
+                self.check_for_clone(bucket, process),
+                self.identify(bucket)
+            ));
+        } else {
+            self.state.lock().clones = CloneCheck::Unannounced;
+        }
         let progress = bucket.read_note::<ScrubProgress>().await?;
         self.state.lock().scrub = progress.map(|(progress, _)| progress);
         Ok(())
@@ -131,27 +123,35 @@ impl AttachmentStore {
     /// Why this node cannot use the cluster's bucket, or what an operator must repair there.
     pub fn failure(&self) -> Option<String> {
         let choice = Some(self.choice()).filter(|choice| choice.storage != Storage::Nodes)?;
-        let failure = self.bucket(&choice).map_or_else(|error| Some(error.to_string()), Bucket::failure);
-        let state = self.state.lock();
-        let owner = match &state.owner {
-            OwnerNote::Missing => Some(OWNER_MISSING.to_owned()),
-            OwnerNote::Found(owner) if *owner != self.own_identity() && choice.storage.writes_to_bucket() => {
-                Some(texts::bucket_not_scrubbed(&owner.cluster, owner.epoch).text(texts::Language::English))
-            }
-            OwnerNote::Found(_) | OwnerNote::Unread => None,
+        let failure =
+            self.bucket(&choice).map_or_else(|error| Some(error.to_string()), |bucket| bucket.failure());
+        let owner = if choice.storage.writes_to_bucket() {
+            self.restriction()
+        } else {
+            self.ownership(&choice).and_then(|ownership| ownership.refusal())
         };
+        let state = self.state.lock();
         let slow = state.slow_at.filter(|at| at.elapsed() < SLOW_ALARM_TIME);
         let slow = slow.map(|_| "the store answers too slowly to check the photos of forms".to_owned());
-        [failure, owner, state.move_failure.clone(), state.scrub_failure.clone(), slow]
-            .into_iter()
-            .flatten()
-            .next()
+        [
+            failure,
+            owner,
+            state.key_failure.clone(),
+            state.move_failure.clone(),
+            state.scrub_failure.clone(),
+            slow,
+        ]
+        .into_iter()
+        .flatten()
+        .next()
     }
 
     /// The result of the bucket's scrub. `None` if there is none, or if attachments are not written to the bucket.
     pub fn scrub_summary(&self) -> Option<BucketScrub> {
         let in_bucket = self.choice().storage.writes_to_bucket();
-        self.state.lock().scrub.as_ref().filter(|_| in_bucket).map(summary)
+        let state = self.state.lock();
+        let progress = state.scrub.as_ref().filter(|_| in_bucket)?;
+        Some(BucketScrub { unscanned: state.unscanned, ..summary(progress) })
     }
 
     /// This node's statistics. While a bucket is in use, the number of lost attachments comes from the bucket's scrub.
@@ -185,7 +185,7 @@ impl AttachmentStore {
             storage: storage_name(choice.storage).to_owned(),
             index: choice.index,
             url: Some(choice.url).filter(|_| choice.storage != Storage::Nodes),
-            configured_url: self.bucket.as_ref().ok().map(|bucket| bucket.url().to_string()),
+            configured_url: self.configured_bucket().ok().map(|bucket| bucket.url().to_string()),
             local: self.cluster.attachment_status().count,
             moved: self.moved(),
             done,

@@ -63,7 +63,7 @@ pub(super) async fn find_in_bucket(bucket: &Bucket, id: AttachmentId) -> Lookup 
 impl AttachmentStore {
     /// Like [`find_in_bucket`], but `None` counts only from the cluster's own bucket. A wrong endpoint answers 404 too.
     pub(super) async fn find_in_own_bucket(&self, choice: &StorageChoice, id: AttachmentId) -> Lookup {
-        let found = find_in_bucket(self.bucket(choice)?, id).await?;
+        let found = find_in_bucket(&self.bucket(choice)?, id).await?;
         if found.is_none() {
             self.verified_bucket(choice).await?;
         }
@@ -104,7 +104,7 @@ impl AttachmentStore {
         choice: &StorageChoice,
         ids: Vec<AttachmentId>,
     ) -> Result<Vec<AttachmentId>, BucketError> {
-        let bucket = self.verified_bucket(choice).await?;
+        let bucket = &self.verified_bucket(choice).await?;
         let (mut listed, mut through) = (BTreeSet::new(), None);
         for id in &ids {
             while through.is_none_or(|through| through < *id) {

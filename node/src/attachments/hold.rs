@@ -104,6 +104,7 @@ impl AttachmentStore {
                 return Ok(Some(Err(ProposeError::AttachmentUnknown)));
             };
             bucket.put(Folder::Photos, &attachment).await?;
+            self.confirm_upload(&bucket).await?;
         }
         self.state.lock().confirmed.insert(choice, id, began);
         Ok(Some(Ok(())))

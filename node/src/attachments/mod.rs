@@ -5,10 +5,13 @@
 //! to, including by the scrub.
 
 mod choice;
+mod clones;
 mod convert;
 mod find;
 mod hold;
+mod key;
 mod moving;
+mod ownership;
 mod port;
 mod scrub;
 
@@ -16,12 +19,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api_reads::ports::Scratch;
-use bucket::{Bucket, BucketError, Folder, Owner, Page, ScrubProgress};
+use bucket::{Bucket, BucketError, Folder, Page, ScrubProgress};
 use cluster::Cluster;
 use node_setup::settings::Settings;
 use parking_lot::Mutex;
 use store::{AttachmentFiles, RocksDisk, RocksEngine, StoreError};
-use tally::ids::{AttachmentId, hex};
+use tally::ids::AttachmentId;
 use tally::query::StateQueries as _;
 use tally::storage::StorageChoice;
 use tokio::runtime::Handle;
@@ -39,12 +42,17 @@ const BACKGROUND_MAX: usize = 8;
 const TICK: Duration = Duration::from_secs(1);
 /// Pause of a background task after a failure.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
+/// Interval for reading the bucket's notes and the file with its key. The reads also detect an outage while there are
+/// no uploads.
+const WATCH_INTERVAL: Duration = Duration::from_secs(5);
+/// Longest interval for rewriting a note that keeps changing. A bucket with versioning keeps every write.
+const REWRITE_INTERVAL_MAX: Duration = Duration::from_mins(5);
 
 pub struct AttachmentStore {
     cluster: Cluster<RocksEngine>,
     scratch: Arc<dyn Scratch>,
-    /// The configured bucket, or why there is none.
-    bucket: Result<Bucket, String>,
+    /// The configured bucket, or why there is none. A new access key replaces it.
+    bucket: Mutex<Result<Bucket, String>>,
     /// The setting `bucket.cdn_url`, without a trailing slash.
     cdn_url: Option<String>,
     keep_unnamed: Duration,
@@ -57,8 +65,14 @@ pub struct AttachmentStore {
 /// What this process has learnt about the bucket.
 #[derive(Default)]
 struct BucketState {
-    owner: OwnerNote,
+    /// The result of the last read of the bucket's notes, and the identity that the state had for that read.
+    ownership: Option<(Option<[u8; 16]>, ownership::Ownership)>,
+    clones: clones::CloneCheck,
     scrub: Option<ScrubProgress>,
+    /// Attachments without a verdict that this node's scrub has found.
+    unscanned: u64,
+    /// Why the node does not use the key that is in `bucket.credentials_file`.
+    key_failure: Option<String>,
     confirmed: hold::ConfirmationCache,
     moved: u64,
     /// Why the last pass of moving attachments to or from the bucket did not finish.
@@ -72,14 +86,6 @@ struct BucketState {
     copied_index: Option<u64>,
 }
 
-#[derive(Default)]
-enum OwnerNote {
-    #[default]
-    Unread,
-    Missing,
-    Found(Owner),
-}
-
 impl AttachmentStore {
     /// Starts the background tasks on `runtime` if a bucket is configured. An unusable bucket is logged, and the node
     /// still starts.
@@ -90,6 +96,8 @@ impl AttachmentStore {
         runtime: &Handle,
     ) -> Arc<Self> {
         let settings = &settings.bucket;
+        // Read before connecting, so that no change of the file goes unnoticed.
+        let key = key::read(settings);
         let bucket =
             node_setup::bucket::connect(settings, runtime.clone()).map_err(|failure| failure.to_string());
         if let (Err(cause), false) = (&bucket, settings.url.is_empty()) {
@@ -99,7 +107,7 @@ impl AttachmentStore {
         let store = Arc::new(Self {
             cluster,
             scratch,
-            bucket,
+            bucket: Mutex::new(bucket),
             cdn_url: cdn_origin.map(|_| settings.cdn_url.trim_end_matches('/').to_owned()),
             keep_unnamed: Duration::from_secs(settings.keep_unnamed_s),
             downloads: Semaphore::new(READS_MAX),
@@ -107,10 +115,14 @@ impl AttachmentStore {
             holds: Semaphore::new(HOLDS_MAX),
             state: Mutex::default(),
         });
-        if store.bucket.is_ok() {
-            runtime.spawn(Arc::clone(&store).watch_bucket());
-            runtime.spawn(Arc::clone(&store).run_moves());
-            runtime.spawn(Arc::clone(&store).run_scrubs());
+        if !settings.url.is_empty() {
+            runtime.spawn(api_http::supervise("bucket watch", Arc::clone(&store), Self::watch_bucket));
+            runtime.spawn(api_http::supervise("photo moves", Arc::clone(&store), Self::run_moves));
+            runtime.spawn(api_http::supervise("photo scrub", Arc::clone(&store), Self::run_scrubs));
+            let state = (Arc::clone(&store), settings.clone(), key);
+            runtime.spawn(api_http::supervise("bucket key", state, |(store, settings, key)| {
+                store.watch_key(settings, key)
+            }));
         }
         store
     }
@@ -121,37 +133,24 @@ impl AttachmentStore {
         self.cluster.view().storage().unwrap_or_default()
     }
 
-    fn own_identity(&self) -> Owner {
-        let settings = self.cluster.settings();
-        Owner { cluster: hex(&settings.cluster), epoch: settings.epoch }
+    fn rewrite_interval(&self) -> Duration {
+        (self.keep_unnamed / 4).clamp(WATCH_INTERVAL, REWRITE_INTERVAL_MAX)
     }
 
-    /// The configured bucket. Fails unless it is the bucket that the cluster chose.
-    fn bucket(&self, choice: &StorageChoice) -> Result<&Bucket, BucketError> {
-        let bucket = self.bucket.as_ref().map_err(|cause| BucketError::Unavailable(cause.clone()))?;
+    fn configured_bucket(&self) -> Result<Bucket, BucketError> {
+        self.bucket.lock().clone().map_err(BucketError::Unavailable)
+    }
+
+    /// The configured bucket. Fails unless it has the address that the cluster chose.
+    fn bucket(&self, choice: &StorageChoice) -> Result<Bucket, BucketError> {
+        let bucket = self.configured_bucket()?;
         if bucket.url().to_string() != choice.url {
             return Err(BucketError::Unavailable(format!("bucket.url must be {}", choice.url)));
         }
         Ok(bucket)
     }
 
-    /// Like [`Self::bucket`], but also fails unless the bucket contains `owner-v1.json`, the object that names its
-    /// owner. Otherwise a wrong `bucket.endpoint` could point to another store that has a bucket of the same name.
-    /// Trusts the last successful read of that object, which may predate an outage.
-    async fn verified_bucket(&self, choice: &StorageChoice) -> Result<&Bucket, BucketError> {
-        let bucket = self.bucket(choice)?;
-        if !matches!(self.state.lock().owner, OwnerNote::Found(_)) {
-            self.require_owner(bucket).await?;
-        }
-        Ok(bucket)
-    }
-
-    /// Fails unless the store returns `owner-v1.json` now. A store can come back from an outage with an empty bucket.
-    async fn require_owner(&self, bucket: &Bucket) -> Result<(), BucketError> {
-        self.read_owner(bucket).await?.map(drop).ok_or_else(|| unavailable(choice::OWNER_MISSING))
-    }
-
-    /// Lists one page, and then checks the owner. Otherwise a wrong, empty bucket would end a pass as complete.
+    /// Lists one page, and then checks the bucket's identity. Otherwise a wrong, empty bucket would end a pass as complete.
     async fn verified_page(
         &self,
         bucket: &Bucket,
@@ -159,13 +158,7 @@ impl AttachmentStore {
         after: Option<AttachmentId>,
     ) -> Result<Page, BucketError> {
         let page = bucket.page(folder, after).await?;
-        self.require_owner(bucket).await.map(|()| page)
-    }
-
-    async fn read_owner(&self, bucket: &Bucket) -> Result<Option<Owner>, BucketError> {
-        let owner = bucket.read_note::<Owner>().await?.map(|(owner, _)| owner);
-        self.state.lock().owner = owner.clone().map_or(OwnerNote::Missing, OwnerNote::Found);
-        Ok(owner)
+        self.require_right_bucket(bucket).await.map(|()| page)
     }
 
     /// Runs requests for one object. The inner error concerns only that object: the requests were repeated, and the store
@@ -177,11 +170,11 @@ impl AttachmentStore {
     ) -> Result<Result<T, BucketError>, BucketError> {
         let mut outcome = attempt().await;
         if matches!(outcome, Err(BucketError::Unavailable(_))) {
-            self.require_owner(bucket).await?;
+            self.require_right_bucket(bucket).await?;
             outcome = attempt().await;
         }
         if outcome.is_err() {
-            self.require_owner(bucket).await?;
+            self.require_right_bucket(bucket).await?;
         }
         Ok(outcome)
     }

@@ -73,8 +73,8 @@ impl AttachmentStore {
             if after.is_none() {
                 return Ok(());
             }
-            let bucket = self.bucket(choice)?;
-            self.require_owner(bucket).await?;
+            let bucket = &self.bucket(choice)?;
+            self.require_right_bucket(bucket).await?;
             for ids in page.chunks(BACKGROUND_MAX) {
                 let sizes = try_join_all(ids.iter().map(|id| self.drain_one(bucket, *id))).await?;
                 if !self.record_moved(choice, &sizes).await {
@@ -112,17 +112,21 @@ impl AttachmentStore {
             stored.as_ref().is_none_or(|stored| local.is_infected() && !stored.is_infected())
         };
         if let Some(local) = local.filter(is_needed) {
+            if local.is_infected() {
+                self.require_sole_owner().await?;
+            }
             bucket.put(Folder::Photos, &local).await?;
             let read = bucket.get(Folder::Photos, id).await?;
             stored =
                 Some(read.ok_or_else(|| unavailable("the store lacks an object that it has confirmed"))?);
+            self.confirm_upload(bucket).await?;
         }
         Ok(stored.map(|stored| units::to_u64(stored.bytes.len())))
     }
 
     /// Copies all attachments from the bucket to this node in one pass, even those that no form references yet.
     async fn copy_back(&self, choice: &StorageChoice) -> Result<(), BucketError> {
-        let (bucket, mut fault) = (self.bucket(choice)?, None);
+        let (bucket, mut fault) = (&self.bucket(choice)?, None);
         for folder in [Folder::Photos, Folder::Trash] {
             if !self.copy_folder(bucket, folder, choice, &mut fault).await? {
                 return Ok(());
@@ -175,7 +179,7 @@ impl AttachmentStore {
                 return self.store_locally(attachment).await.map(|()| Ok(Some(size)));
             }
             Ok(None) => {
-                self.require_owner(bucket).await?;
+                self.require_right_bucket(bucket).await?;
                 unavailable(format!("the store lists {}, but does not return it", hex(&id.0)))
             }
             Err(damage @ BucketError::Damaged(_)) => damage,

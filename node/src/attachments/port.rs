@@ -93,13 +93,17 @@ impl AttachmentStore {
         let (began, bucket) = (Instant::now(), self.verified_bucket(choice).await?);
         let id = bucket.id_of(bytes.clone()).await?;
         // A repeated upload must not undo a rescan's finding. If the lookup fails, the upload goes ahead with its own
-        // verdict, because it may be the repair of that object.
+        // verdict, because it may be the repair of that object. Only the owner may take that risk.
         let about = match timeout(VERDICT_DEADLINE, bucket.head(Folder::Photos, id)).await {
             Ok(Ok(Some((_, stored)))) if verdict(&stored) == Some(ScanResult::Infected) => stored,
+            Ok(Err(BucketError::Unavailable(_))) | Err(_) if self.restriction().is_some() => {
+                return Err(unavailable("the store does not report the photo's verdict"));
+            }
             _ => about,
         };
         let info = info(id, units::to_u64(bytes.len()), &about);
         bucket.put(Folder::Photos, &Attachment { id, bytes, about }).await?;
+        self.confirm_upload(&bucket).await?;
         self.state.lock().confirmed.insert(choice, id, began);
         Ok(info)
     }
@@ -173,7 +177,7 @@ impl AttachmentStore {
         choice: &StorageChoice,
         after: Option<AttachmentId>,
     ) -> Result<Vec<AttachmentId>, BucketError> {
-        let bucket = self.bucket(choice)?;
+        let bucket = &self.bucket(choice)?;
         let mut page = self.verified_page(bucket, Folder::Photos, after).await?;
         while page.objects.is_empty() && page.next().is_some() {
             page = self.verified_page(bucket, Folder::Photos, page.next()).await?;
@@ -190,11 +194,19 @@ impl AttachmentStore {
         about: AttachmentMetadata,
     ) -> Result<(), BucketError> {
         let bucket = self.verified_bucket(choice).await?;
-        let head = bucket.head(Folder::Photos, id).await?;
-        if head.is_some_and(|(_, stored)| verdict(&stored) != verdict(&about))
-            && let Some(stored) = bucket.get(Folder::Photos, id).await?
-        {
+        let Some((_, before)) = bucket.head(Folder::Photos, id).await? else { return Ok(()) };
+        let (before, after) = (verdict(&before), verdict(&about));
+        // A drill leaves a lost verdict to the owner, and need not fail over it.
+        let is_left = before.is_none() && after == Some(ScanResult::Clean) && self.restriction().is_some();
+        if before == after || is_left {
+            return Ok(());
+        }
+        self.require_sole_owner().await?;
+        if let Some(stored) = bucket.get(Folder::Photos, id).await? {
             bucket.put(Folder::Photos, &Attachment { about, ..stored }).await?;
+        }
+        if before == Some(ScanResult::Infected) {
+            bucket.remove_finding(id).await?;
         }
         Ok(())
     }
@@ -210,6 +222,7 @@ impl Attachments for AttachmentStore {
             return Ok(());
         }
         let failure = self.bucket(&choice).map_err(from_bucket)?.write_failure(REFUSAL_TIME);
+        let failure = failure.or_else(|| self.ownership(&choice)?.refusal());
         failure.map_or(Ok(()), |cause| Err(AttachmentError::Bucket(cause)))
     }
 
@@ -357,6 +370,6 @@ impl Attachments for AttachmentStore {
         storage: Storage,
         take_over: Option<TakeOver>,
     ) -> BoxFuture<'_, Result<(), OperationError>> {
-        Box::pin(self.set_storage(storage, take_over.is_some()))
+        Box::pin(self.set_storage(storage, take_over))
     }
 }

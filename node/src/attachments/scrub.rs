@@ -1,8 +1,8 @@
 //! The leader's scrub of the bucket. It verifies referenced attachments and removes unreferenced ones.
 //!
-//! Invariant: only the cluster that owns the bucket deletes objects. It deletes them only from the trash, after a
-//! linearizable read. Ages are measured only on the object store's clock. The scrub's position is saved in the bucket,
-//! so the next leader continues there.
+//! Invariant: only the bucket's sole owner removes objects. It deletes them only from the trash, after a linearizable
+//! read. Ages are measured only on the object store's clock. The scrub's position is saved in the bucket, so the next
+//! leader continues there.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,10 +17,10 @@ use tally::storage::{Storage, StorageChoice};
 use tally::units;
 use tokio::time::{Instant, sleep};
 
+use super::choice::{lost_count, summary};
 use super::find::find_in_bucket;
 use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, throttle, unavailable};
 
-const SAVE_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum number of referenced attachments that one call of `step` checks. An attachment is referenced if a form lists
 /// it. This limit is larger than one page of the bucket's listing.
 const NAMED_MAX: usize = 2_048;
@@ -29,7 +29,10 @@ const DAMAGED_MAX: usize = 1_000;
 
 /// What the check of one attachment found.
 enum Finding {
-    Intact(u64),
+    Intact {
+        bytes: u64,
+        has_verdict: bool,
+    },
     Missing,
     Damaged,
     /// The attachment is not counted: either no form references it, or the scrub found it in the trash folder.
@@ -44,6 +47,10 @@ struct Pass<'a> {
     saved_at: Instant,
     /// The store's clock at the last save, in seconds.
     now_s: i64,
+    /// Whether the saved progress shows a lost attachment.
+    has_saved_loss: bool,
+    /// Intact attachments without a verdict, since this node began or resumed the pass.
+    unscanned: u64,
 }
 
 impl AttachmentStore {
@@ -52,6 +59,9 @@ impl AttachmentStore {
         loop {
             let choice = self.choice();
             let outcome = if self.scrubs(&choice) { Some(self.scrub(&choice).await) } else { None };
+            if outcome.is_none() {
+                self.state.lock().unscanned = 0;
+            }
             let failure = outcome.clone().and_then(Result::err).filter(|_| self.scrubs(&choice));
             self.state.lock().scrub_failure = failure.map(|error| format!("the scrub cannot go on: {error}"));
             sleep(match outcome {
@@ -64,23 +74,36 @@ impl AttachmentStore {
     }
 
     fn scrubs(&self, choice: &StorageChoice) -> bool {
-        choice.storage == Storage::Bucket && self.cluster.is_leader() && self.choice() == *choice
+        let is_current = choice.storage == Storage::Bucket && self.choice() == *choice;
+        is_current && self.cluster.is_leader() && self.restriction().is_none()
     }
 
     async fn scrub(&self, choice: &StorageChoice) -> Result<(), BucketError> {
-        let bucket = self.bucket(choice)?;
+        let bucket = &self.bucket(choice)?;
         let mut progress = match bucket.read_note::<ScrubProgress>().await {
             Err(BucketError::Damaged(_)) => ScrubProgress::default(),
             note => note?.map(|(progress, _)| progress).unwrap_or_default(),
         };
         // Scrub the trash folder first. Otherwise an attachment that is restored from it would count as missing.
         progress.folder.get_or_insert(Folder::Trash);
-        let mut pass = Pass { store: self, choice, bucket, progress, saved_at: Instant::now(), now_s: 0 };
+        let mut pass = Pass {
+            store: self,
+            choice,
+            bucket,
+            progress,
+            saved_at: Instant::now(),
+            now_s: 0,
+            has_saved_loss: false,
+            unscanned: 0,
+        };
         pass.save().await?;
         while let Some(folder) = pass.progress.folder {
             pass.step(folder).await?;
-            self.state.lock().scrub_failure = None;
+            let mut state = self.state.lock();
+            state.scrub_failure = None;
+            state.unscanned = state.unscanned.max(pass.unscanned);
         }
+        self.state.lock().unscanned = pass.unscanned;
         let ScrubCounts { intact, missing, damaged, .. } = pass.progress.last;
         tracing::debug!(intact, missing, damaged, "bucket scrub finished");
         pass.save().await
@@ -91,22 +114,29 @@ impl Pass<'_> {
     /// Saves the progress in the bucket, and reads the object store's clock. Fails unless the bucket's recorded owner
     /// is this cluster in its current epoch.
     async fn save(&mut self) -> Result<(), BucketError> {
-        if self.store.read_owner(self.bucket).await? != Some(self.store.own_identity()) {
-            return Err(unavailable("the bucket has another owner"));
+        if let Some(cause) = self.store.read_ownership(self.bucket).await?.restriction() {
+            return Err(unavailable(cause));
         }
         self.bucket.write_note(&self.progress).await?;
         let saved = self.bucket.read_note::<ScrubProgress>().await?;
         (self.saved_at, self.now_s) = (Instant::now(), saved.map_or(0, |(_, written_s)| written_s));
         self.store.state.lock().scrub = Some(self.progress.clone());
+        self.has_saved_loss = self.has_loss();
         Ok(())
     }
 
-    /// Fails if the leader or the cluster's storage setting has changed. Saves the scrub's position when due.
+    fn has_loss(&self) -> bool {
+        lost_count(&summary(&self.progress)) > 0
+    }
+
+    /// Fails if the leader, the owner or the cluster's storage setting has changed. Saves the scrub's position when
+    /// due, and at the first loss, so that the alarm does not wait.
     async fn checkpoint(&mut self) -> Result<(), BucketError> {
         if !self.store.scrubs(self.choice) {
-            return Err(unavailable("the leader or the storage has changed"));
+            return Err(unavailable("the leader, the owner or the storage has changed"));
         }
-        if self.saved_at.elapsed() < SAVE_INTERVAL { Ok(()) } else { self.save().await }
+        let is_due = self.saved_at.elapsed() >= self.store.rewrite_interval();
+        if is_due || (self.has_loss() && !self.has_saved_loss) { self.save().await } else { Ok(()) }
     }
 
     /// Checks the objects in the next page of a folder's listing. If a form references an attachment in that page's id
@@ -130,7 +160,10 @@ impl Pass<'_> {
             let findings =
                 try_join_all(some.iter().map(|(id, written_s)| self.check(folder, *id, *written_s))).await?;
             let before = self.progress.running.bytes;
-            some.iter().zip(findings).for_each(|((id, _), finding)| count(&mut self.progress, *id, &finding));
+            for ((id, _), finding) in some.iter().zip(findings) {
+                count(&mut self.progress, *id, &finding);
+                self.unscanned += u64::from(matches!(finding, Finding::Intact { has_verdict: false, .. }));
+            }
             let rate = self.store.cluster.settings().attachment_rates.scrub_bytes_per_s;
             throttle(some.len(), self.progress.running.bytes - before, rate).await;
             self.checkpoint().await?;
@@ -159,10 +192,13 @@ impl Pass<'_> {
         let is_named = self.store.cluster.view().attachment(id).map_err(unavailable)?.is_some();
         let age_s = written_s.and_then(|written_s| u64::try_from(self.now_s - written_s).ok());
         let is_old = age_s.is_some_and(|age_s| age_s > self.store.keep_unnamed.as_secs());
-        let attempt = async || match (folder, is_named, is_old) {
+        let may_remove = is_old && self.store.is_sole_owner();
+        let attempt = async || match (folder, is_named, may_remove) {
             (Folder::Photos, true, _) => self.verify(id, written_s.is_some()).await,
             (Folder::Photos, false, true) => self.discard(id).await.map(|()| Finding::Other),
-            (Folder::Trash, true, _) => self.restore_from_trash(id, is_old).await.map(|()| Finding::Other),
+            (Folder::Trash, true, _) => {
+                self.restore_from_trash(id, may_remove).await.map(|()| Finding::Other)
+            }
             (Folder::Trash, false, true) => self.bucket.delete(folder, id).await.map(|()| Finding::Other),
             (_, false, false) => Ok(Finding::Other),
         };
@@ -172,10 +208,18 @@ impl Pass<'_> {
         Ok(if is_named && folder == Folder::Photos { Finding::Damaged } else { Finding::Other })
     }
 
-    /// Reads a referenced attachment. Repairs a missing or damaged one from any other copy.
+    /// Reads a referenced attachment. Repairs its headers, and a missing or damaged one from any other copy.
     async fn verify(&self, id: AttachmentId, is_listed: bool) -> Result<Finding, BucketError> {
-        let attachment = match self.bucket.get(Folder::Photos, id).await {
-            Ok(Some(attachment)) => attachment,
+        let attachment = match self.bucket.inspect(Folder::Photos, id).await {
+            Ok(Some((attachment, has_headers))) => {
+                // The bytes are intact even if this fails. The client reports that, and the next pass tries again.
+                if has_headers {
+                    drop(self.bucket.keep_finding(&attachment).await);
+                } else {
+                    drop(self.bucket.put(Folder::Photos, &attachment).await);
+                }
+                attachment
+            }
             Ok(None) | Err(BucketError::Damaged(_)) => {
                 let Some(attachment) = self.store.find(self.choice, id).await? else {
                     // `attachments lost` trusts the listing, except for the ids that are recorded as damaged.
@@ -186,7 +230,8 @@ impl Pass<'_> {
             }
             Err(error) => return Err(error),
         };
-        Ok(Finding::Intact(units::to_u64(attachment.bytes.len())))
+        let has_verdict = attachment.about.scan.is_some();
+        Ok(Finding::Intact { bytes: units::to_u64(attachment.bytes.len()), has_verdict })
     }
 
     /// Moves an attachment to the trash by uploading it again. A server-side copy might keep the old timestamp, and
@@ -200,10 +245,10 @@ impl Pass<'_> {
     /// Copies an attachment from the trash back to the photos folder. An earlier leader's delete request may still be
     /// in flight and remove the restored copy. So the copy in the trash is kept until it is older than
     /// `bucket.keep_unnamed_s`.
-    async fn restore_from_trash(&self, id: AttachmentId, is_old: bool) -> Result<(), BucketError> {
+    async fn restore_from_trash(&self, id: AttachmentId, may_remove: bool) -> Result<(), BucketError> {
         let Some(attachment) = find_in_bucket(self.bucket, id).await? else { return Ok(()) };
         self.bucket.put(Folder::Photos, &attachment).await?;
-        if is_old { self.bucket.delete(Folder::Trash, id).await } else { Ok(()) }
+        if may_remove { self.bucket.delete(Folder::Trash, id).await } else { Ok(()) }
     }
 }
 
@@ -214,7 +259,7 @@ fn count(progress: &mut ScrubProgress, id: AttachmentId, finding: &Finding) {
     damaged.remove(&name);
     *after = Some(name.clone());
     let counter = match finding {
-        Finding::Intact(bytes) => {
+        Finding::Intact { bytes, .. } => {
             running.bytes = running.bytes.saturating_add(*bytes);
             &mut running.intact
         }
@@ -244,14 +289,13 @@ fn advance(progress: &mut ScrubProgress, folder: Folder, next: Option<Attachment
 
 #[cfg(test)]
 mod tests {
-    use super::super::choice::{lost_count, summary};
     use super::*;
 
     #[test]
     fn scrub_counters_saturate_instead_of_overflowing() {
         let huge = ScrubCounts { intact: u64::MAX, bytes: u64::MAX, missing: u64::MAX, damaged: u64::MAX };
         let mut progress = ScrubProgress { passes: u64::MAX, running: huge, ..ScrubProgress::default() };
-        for finding in [Finding::Intact(1), Finding::Missing, Finding::Damaged] {
+        for finding in [Finding::Intact { bytes: 1, has_verdict: true }, Finding::Missing, Finding::Damaged] {
             count(&mut progress, AttachmentId([0; 32]), &finding);
         }
         advance(&mut progress, Folder::Photos, None);

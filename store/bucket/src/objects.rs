@@ -1,5 +1,6 @@
 //! Stores attachments as objects named `FOLDER/HH/SHA256`. An object's headers hold its media type and its malware scan
-//! result.
+//! result. A copy of the bucket may lose them, so the type comes from the bytes, and an "infected" verdict is also the
+//! content of an object.
 //!
 //! Invariant: each list request covers one flat directory, because object stores differ in how they paginate nested
 //! directories.
@@ -12,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use tally::attachment::{AttachmentMetadata, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, parse_name};
 use tally::ids::{AttachmentId, LogTime, hex};
 
-use crate::client::Bucket;
+use crate::client::{Bucket, Object};
 use crate::error::BucketError;
 
 /// The header `x-amz-meta-rakit-scan`. It holds the format number (1), the verdict, the time and the escaped name of
@@ -96,24 +97,35 @@ fn attributes(about: &AttachmentMetadata) -> Attributes {
         (Attribute::CacheControl, "public, max-age=31536000, immutable"),
         (Attribute::ContentDisposition, "attachment"),
     ]);
-    if let Some(Scan { at, engine, verdict }) = &about.scan {
-        let engine = utf8_percent_encode(engine, NON_ALPHANUMERIC);
-        attributes.insert(SCAN, format!("1,{},{},{engine}", verdict.number(), at.0).into());
+    if let Some(scan) = &about.scan {
+        attributes.insert(SCAN, scan_text(scan).into());
     }
     attributes
 }
 
-fn about(attributes: &Attributes) -> Option<AttachmentMetadata> {
-    let media_type = MediaType::parse(attributes.get(&Attribute::ContentType)?)?;
-    let Some(scan) = attributes.get(&SCAN) else {
-        return Some(AttachmentMetadata { media_type, scan: None });
-    };
-    let ["1", verdict, at, engine] = scan.split(',').collect::<Vec<_>>()[..] else { return None };
+fn scan_text(Scan { at, engine, verdict }: &Scan) -> String {
+    format!("1,{},{},{}", verdict.number(), at.0, utf8_percent_encode(engine, NON_ALPHANUMERIC))
+}
+
+fn parse_scan(text: &str) -> Option<Scan> {
+    let ["1", verdict, at, engine] = text.split(',').collect::<Vec<_>>()[..] else { return None };
     let engine =
         percent_decode_str(engine).decode_utf8().ok().filter(|engine| engine.len() <= ENGINE_BYTES_MAX)?;
     let verdict = ScanResult::from_number(verdict.parse().ok()?)?;
-    let scan = Scan { at: LogTime(at.parse().ok()?), engine: engine.into_owned(), verdict };
-    Some(AttachmentMetadata { media_type, scan: Some(scan) })
+    Some(Scan { at: LogTime(at.parse().ok()?), engine: engine.into_owned(), verdict })
+}
+
+fn header_scan(object: &Object) -> Option<Scan> {
+    parse_scan(object.attributes.get(&SCAN)?)
+}
+
+fn header_type(object: &Object) -> Option<MediaType> {
+    MediaType::parse(object.attributes.get(&Attribute::ContentType)?)
+}
+
+/// The key of the object that holds an attachment's "infected" verdict.
+fn finding_key(id: AttachmentId) -> String {
+    format!("infected-v1/{}", hex(&id.0))
 }
 
 impl Bucket {
@@ -127,27 +139,76 @@ impl Bucket {
 
     /// Stores an attachment, replacing any earlier copy. Returns once the store has confirmed the write.
     pub async fn put(&self, folder: Folder, attachment: &Attachment) -> Result<(), BucketError> {
+        self.keep_finding(attachment).await?;
         self.write(&folder.key(attachment.id), attachment.bytes.clone(), attributes(&attachment.about)).await
     }
 
-    /// Reads an attachment and checks it against its id.
-    pub async fn get(&self, folder: Folder, id: AttachmentId) -> Result<Option<Attachment>, BucketError> {
-        let key = folder.key(id);
-        let Some(object) = self.read(&key, false).await? else { return Ok(None) };
-        let is_intact = self.id_of(object.bytes.clone()).await? == id;
-        let about = about(&object.attributes).filter(|_| is_intact).ok_or_else(|| self.damaged(&key))?;
-        Ok(Some(Attachment { id, bytes: object.bytes, about }))
+    /// If the attachment is infected, makes sure that this verdict survives the loss of its headers.
+    pub async fn keep_finding(&self, attachment: &Attachment) -> Result<(), BucketError> {
+        let Some(scan) = attachment.about.scan.as_ref().filter(|_| attachment.is_infected()) else {
+            return Ok(());
+        };
+        if self.finding(attachment.id).await?.is_some() {
+            return Ok(());
+        }
+        self.write(&finding_key(attachment.id), scan_text(scan).into(), Attributes::new()).await
     }
 
-    /// The size and metadata of an attachment. Its bytes are not checked.
+    /// Undoes [`Self::keep_finding`].
+    pub async fn remove_finding(&self, id: AttachmentId) -> Result<(), BucketError> {
+        self.remove(&finding_key(id)).await
+    }
+
+    async fn finding(&self, id: AttachmentId) -> Result<Option<Scan>, BucketError> {
+        let object = self.read(&finding_key(id), false).await?;
+        Ok(object.and_then(|object| parse_scan(str::from_utf8(&object.bytes).ok()?)))
+    }
+
+    async fn scan_of(&self, id: AttachmentId, object: &Object) -> Result<Option<Scan>, BucketError> {
+        match header_scan(object) {
+            None => self.finding(id).await,
+            scan => Ok(scan),
+        }
+    }
+
+    /// Reads an attachment and checks it against its id. Only wrong bytes count as damage.
+    pub async fn get(&self, folder: Folder, id: AttachmentId) -> Result<Option<Attachment>, BucketError> {
+        Ok(self.inspect(folder, id).await?.map(|(attachment, _)| attachment))
+    }
+
+    /// Like [`Self::get`]. Also returns whether the headers are right; if not, [`Self::put`] repairs them.
+    pub async fn inspect(
+        &self,
+        folder: Folder,
+        id: AttachmentId,
+    ) -> Result<Option<(Attachment, bool)>, BucketError> {
+        let key = folder.key(id);
+        let Some(object) = self.read(&key, false).await? else { return Ok(None) };
+        if self.id_of(object.bytes.clone()).await? != id {
+            return Err(self.damaged(&key));
+        }
+        // Every upload shows its type in its first bytes. Anything else is safest as a document, which no page embeds.
+        let media_type = MediaType::detect(&object.bytes).unwrap_or(MediaType::Pdf);
+        let scan = self.scan_of(id, &object).await?;
+        let has_headers = header_type(&object) == Some(media_type) && header_scan(&object) == scan;
+        let about = AttachmentMetadata { media_type, scan };
+        Ok(Some((Attachment { id, bytes: object.bytes, about }, has_headers)))
+    }
+
+    /// The size and metadata of an attachment. Its bytes are read only if its headers have no type.
     pub async fn head(
         &self,
         folder: Folder,
         id: AttachmentId,
     ) -> Result<Option<(u64, AttachmentMetadata)>, BucketError> {
-        let key = folder.key(id);
-        let Some(object) = self.read(&key, true).await? else { return Ok(None) };
-        Ok(Some((object.meta.size, about(&object.attributes).ok_or_else(|| self.damaged(&key))?)))
+        let Some(object) = self.read(&folder.key(id), true).await? else { return Ok(None) };
+        let about = match header_type(&object) {
+            Some(media_type) => {
+                Some(AttachmentMetadata { media_type, scan: self.scan_of(id, &object).await? })
+            }
+            None => self.get(folder, id).await?.map(|attachment| attachment.about),
+        };
+        Ok(about.map(|about| (object.meta.size, about)))
     }
 
     /// Removes an attachment, if it is there.
@@ -203,16 +264,14 @@ mod tests {
         let metadata = AttachmentMetadata { media_type: MediaType::Pdf, scan: Some(scan) };
         let headers = attributes(&metadata);
         assert_eq!(headers.get(&SCAN).unwrap().as_ref(), "1,2,9,ClamAV%201%2C%C3%A9%0A");
-        assert_eq!(about(&headers), Some(metadata));
+        assert_eq!(parse_scan(headers.get(&SCAN).unwrap()), metadata.scan);
+        assert_eq!(finding_key(AttachmentId([0x0a; 32])), format!("infected-v1/{}", "0a".repeat(32)));
     }
 
     #[test]
     fn malformed_scan_header_is_rejected() {
         for scan in ["", "2,1,9,x", "1,3,9,x", "1,1,x,x", "1,1,9", "1,1,9,%FF"] {
-            assert_eq!(
-                about(&Attributes::from_iter([(Attribute::ContentType, "image/png"), (SCAN, scan)])),
-                None
-            );
+            assert_eq!(parse_scan(scan), None);
         }
     }
 }

@@ -5,7 +5,7 @@ use kit::node::{self, Node};
 use kit::seaweed::{KEY_ID, SECRET, URL};
 use tests::client::send;
 use tests::cluster::{Cluster, serve};
-use tests::pictures::{pdf, sha256};
+use tests::pictures::{pdf, photo, sha256};
 use tests::program::{command, path_of, rakit, run, write_file};
 use tests::wait;
 
@@ -115,6 +115,53 @@ async fn new_leader_resumes_the_scrub() {
         (!is_same_pass).then_some(())
     })
     .await;
+}
+
+#[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
+async fn scrub_of_some_seconds_does_not_rewrite_its_note_midway() {
+    let store = object_store().await;
+    let slow = ("RAKIT_ATTACHMENTS_SCRUB_BYTES_PER_SECOND".to_owned(), "10000".to_owned());
+    let world = World::with(1, store.settings().into_iter().chain([slow]).collect()).await;
+    let officer = world.cluster.admin(0).await;
+    for number in 0..24 {
+        named_photo(&officer, number).await;
+    }
+    world.attachments(&["move", "--to", "bucket"]).await.expect_code(0);
+    wait::until("the end of the pass", async || {
+        let note: serde_json::Value =
+            serde_json::from_slice(&store.get("2029/scrub-v1.json").await.ok()?).ok()?;
+        assert!(note["after"].is_null(), "{note}");
+        (note["last"]["intact"] == 24).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
+async fn node_follows_its_credentials_file_but_keeps_a_working_key() {
+    let (store, folder) = (object_store().await, tempfile::tempdir().unwrap());
+    let file = folder.path().join("kunci");
+    let write =
+        |secret| write_file(&file, &format!("aws_access_key_id={KEY_ID}\naws_secret_access_key={secret}\n"));
+    write(SECRET);
+    let mut world =
+        World::in_bucket(1, &store, &[("RAKIT_BUCKET_CREDENTIALS_FILE", file.to_str().unwrap())]).await;
+    let officer = world.cluster.admin(0).await;
+    write("salah");
+    wait::until("the alarm", async || {
+        world.storage(0).await?["failure"].as_str()?.contains("the old one is in use").then_some(())
+    })
+    .await;
+    upload_photo(&officer, 0).await;
+
+    world.cluster.terminate(0).await;
+    world.cluster.restart(0).await;
+    officer.upload("image/jpeg", photo(1, (64, 48))).await.expect_status(503);
+    write(SECRET);
+    upload_photo(&officer, 1).await;
+    wait::until("the end of the alarm", async || world.attachments(&["status"]).await.done().then_some(()))
+        .await;
 }
 
 #[tokio::test]

@@ -31,7 +31,7 @@ async fn accepts_only_forms(world: &World, officer: &Officer, station: usize, ca
     .await;
     officer.report(&stations()[station], [90, 60, 40], 5).await;
     metric(world, 0, "rakit_bucket_failing 1").await;
-    assert!(world.cluster.ops(0, "/").await.unwrap().text.contains("rakit attachments status"));
+    assert!(world.cluster.ops(0, "/").await.unwrap().text.contains("docs/operating/bucket.md"));
 }
 
 #[tokio::test]

@@ -3,7 +3,11 @@
 //! The scanner is a real `clamd`, with virus signatures that the tests define.
 
 mod bucket;
+mod bucket_backup_faults;
 mod bucket_backups;
+mod bucket_contract;
+mod bucket_copies;
+mod bucket_drills;
 mod bucket_faults;
 mod bucket_objects;
 mod bucket_site;
@@ -24,7 +28,7 @@ use kit::seaweed::{Seaweed, key};
 use serde_json::{Value, json};
 use tests::client::{Officer, send};
 use tests::cluster::Cluster;
-use tests::pictures::{photo, sha256};
+use tests::pictures::{pdf, photo, sha256};
 use tests::wait;
 
 /// Timeout of a virus scan. It is short because some tests wait until it expires.
@@ -148,4 +152,24 @@ async fn named_photo(officer: &Officer, number: u32) -> Value {
     let uploaded = upload_photo(officer, number).await;
     report(officer, &country::stations()[usize::try_from(number).unwrap()], &uploaded).await;
     uploaded
+}
+
+fn suspect_bytes() -> Vec<u8> {
+    pdf("", &[b"(penanda-tersangka)".to_vec()])
+}
+
+/// Like [`named_photo`], with a PDF that the scanner detects after [`detect_suspects`].
+async fn suspect_document(officer: &Officer, station: usize) -> Value {
+    let uploaded = officer.upload("application/pdf", suspect_bytes()).await.expect_status(201).json();
+    report(officer, &country::stations()[station], &uploaded).await;
+    uploaded
+}
+
+async fn detect_suspects(world: &World, officer: &Officer) {
+    world.clamd.set_signature("Uji.Tersangka", b"penanda-tersangka").unwrap();
+    world.clamd.reload();
+    wait::until("the new signature", async || {
+        (officer.upload("application/pdf", suspect_bytes()).await.status == 422).then_some(())
+    })
+    .await;
 }

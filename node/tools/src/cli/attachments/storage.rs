@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use api_contract::client::Call;
 use api_contract::dto::roles::NodeRole;
-use api_contract::dto::storage::{BucketScrub, StorageBody, StorageStatus, storage_name};
+use api_contract::dto::storage::{BucketScrub, StorageBody, StorageStatus, TakeOver, storage_name};
 use clap::{Args, ValueEnum};
 use futures_util::future::join_all;
 use http::Method;
@@ -24,13 +24,14 @@ use tokio::time::Instant;
 
 const PATH: &str = "/api/v1/attachments/storage";
 const STATUS_MAX: Duration = Duration::from_secs(3);
-/// Longest wait for a call that reaches the bucket.
-const BUCKET_MAX: Duration = Duration::from_secs(30);
+/// Longest wait for a call that reaches the bucket. A take-over reads photos, and waits for the owner to react.
+const BUCKET_MAX: Duration = Duration::from_secs(45);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The command gives up if a failing or silent node stalls the move for this long. A node restart takes less time.
 const STALL_MAX: Duration = Duration::from_mins(1);
 
 #[derive(Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command")]
 pub(in crate::cli) struct MoveArguments {
     /// Where the attachments go: bucket or nodes
     /// | Tujuan lampiran: bucket atau nodes
@@ -40,6 +41,14 @@ pub(in crate::cli) struct MoveArguments {
     /// | Mengambil alih bucket klaster yang sudah berakhir, atau salinan bucket klaster ini
     #[arg(long)]
     take_over: bool,
+    /// Take over even if the owner is running; its newer photos will be deleted
+    /// | Tetap mengambil alih meski pemiliknya berjalan; foto barunya akan dihapus
+    #[arg(long, requires = "take_over")]
+    from_living_owner: bool,
+    /// Take over even if the bucket lacks photos that forms name
+    /// | Tetap mengambil alih meski ada foto formulir yang tidak ada di bucket
+    #[arg(long, requires = "take_over")]
+    accept_missing: bool,
     /// Return to the nodes without what is only in the bucket
     /// | Kembali ke simpul tanpa lampiran yang hanya ada di bucket
     #[arg(long, conflicts_with = "take_over")]
@@ -67,13 +76,13 @@ async fn statuses(clients: &[(String, OperatorClient)]) -> Statuses {
 async fn choose(
     client: &OperatorClient,
     storage: Storage,
-    take_over: bool,
+    take_over: Option<TakeOver>,
 ) -> Result<StorageStatus, Failure> {
     let body = StorageBody {
         storage: storage_name(storage).to_owned(),
-        take_over,
-        from_living_owner: false,
-        accept_missing: false,
+        take_over: take_over.is_some(),
+        from_living_owner: take_over.is_some_and(|waived| waived.from_living_owner),
+        accept_missing: take_over.is_some_and(|waived| waived.accept_missing),
     };
     let call = Call::new(Method::PUT, PATH).with_json(&body).map_err(failure)?;
     Ok(client.call(&call).await.map_err(failure)?.value)
@@ -85,7 +94,7 @@ pub(super) async fn has_only_bucket(client: &OperatorClient) -> bool {
 }
 
 pub(super) async fn move_all(arguments: &MoveArguments, output: &Output) -> Result<(), Failure> {
-    let MoveArguments { to, take_over, abandon, operator } = arguments;
+    let MoveArguments { to, take_over, from_living_owner, accept_missing, abandon, operator } = arguments;
     if (*abandon && *to == Place::Bucket) || (*take_over && *to == Place::Nodes) {
         return Err(Failure::usage(text!(
             "--take-over hanya untuk --to bucket, dan --abandon hanya untuk --to nodes",
@@ -101,14 +110,15 @@ pub(super) async fn move_all(arguments: &MoveArguments, output: &Output) -> Resu
         check_all(operator, &any).await?;
     }
     if *to == Place::Bucket || status(&any).await?.storage != storage_name(Storage::Nodes) {
-        let index = choose(&any, moving, *take_over).await?.index;
+        let waived = TakeOver { from_living_owner: *from_living_owner, accept_missing: *accept_missing };
+        let index = choose(&any, moving, take_over.then_some(waived)).await?.index;
         if !abandon {
             wait(operator, &any, index).await?;
         }
     }
     // The storage status read above may be stale if it came from a lagging node. In that case, the leader refuses this
     // change.
-    let last = choose(&any, end, false).await?;
+    let last = choose(&any, end, None).await?;
     output.answer(&json!({"storage": last.storage, "url": last.url}), || match &last.url {
         Some(url) => text!("lampiran ada di {url}", "the attachments are in {url}"),
         None => text!(
@@ -210,7 +220,14 @@ pub(super) async fn show(operator: &Operator, output: &Output) -> Result<(), Fai
         let lines = statuses.iter().map(|(url, status)| {
             status.as_ref().map_or_else(|failure| format!("{url}: {failure}"), node_line)
         });
-        lines.chain(scrub.map(scrub_line)).collect::<Vec<_>>().join("\n")
+        let unscanned = answers().filter_map(|status| status.scrub).map(|scrub| scrub.unscanned).max();
+        let unscanned = unscanned.filter(|count| *count > 0).map(|count| {
+            text!(
+                "lampiran tanpa hasil pindai virus: {count}; jalankan `rakit attachments rescan`",
+                "attachments without a verdict of the virus scanner: {count}; run `rakit attachments rescan`"
+            )
+        });
+        lines.chain(scrub.map(scrub_line)).chain(unscanned).collect::<Vec<_>>().join("\n")
     });
     if answers().any(|status| status.failure.is_some())
         || scrub.is_some_and(|scrub| scrub.missing + scrub.damaged > 0)

@@ -1,0 +1,134 @@
+//! A drill or a clone runs beside the live cluster, with the same bucket.
+
+use std::process::Command;
+
+use kit::command::CommandOutput;
+use kit::node::{self, Node};
+use tests::cluster::serve;
+use tests::files::text;
+use tests::pictures::photo;
+use tests::program::{path_of, rakit};
+use tests::wait;
+
+use super::{
+    World, detect_suspects, key, name, named_photo, object_store, report, suspect_document, upload_photo,
+};
+
+const TAKE_OVER: [&str; 4] = ["move", "--to", "bucket", "--take-over"];
+
+async fn attachments(node: &Node, words: &[&str]) -> CommandOutput {
+    rakit([&["attachments"], words, &["--ops", &node.ops]].concat()).await
+}
+
+/// Copies the only node while it is stopped. The copy has other ports.
+async fn copy_of(world: &mut World) -> Node {
+    let live = world.cluster.nodes()[0].clone();
+    let clone = Node { environment: live.environment, ..world.cluster.guest("clone", false) };
+    world.cluster.terminate(0).await;
+    let sources = ["data", "tls"].map(|name| live.dir.join(name));
+    assert!(Command::new("cp").arg("-r").args(sources).arg(&clone.dir).status().unwrap().success());
+    world.cluster.restart(0).await;
+    clone
+}
+
+/// Waits for an alarm that contains `cause`, and checks that it proposes no take-over.
+async fn expect_alarm(node: &Node, cause: &str) {
+    let shown =
+        async || Some(attachments(node, &["status"]).await).filter(|shown| shown.stdout.contains(cause));
+    let alarm = wait::until(cause, shown).await.expect_code(3);
+    assert!(!alarm.stdout.contains("--take-over"), "{alarm:?}");
+}
+
+/// Checks that `copy` can neither withdraw a photo nor take the bucket over.
+async fn expect_powerless(copy: &Node) {
+    let rescan = attachments(copy, &["rescan"]).await.expect_code(4);
+    assert!(rescan.stdout.contains("only the bucket's owner stores verdicts"), "{rescan:?}");
+    let refused = attachments(copy, &TAKE_OVER).await.expect_code(5);
+    assert!(refused.stderr.contains("owner is running"), "{refused:?}");
+}
+
+#[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
+async fn drill_stores_no_verdict_and_takes_over_from_a_living_owner_only_with_the_flag() {
+    let store = object_store().await;
+    let world = World::in_bucket(1, &store, &[]).await;
+    let (live, officer) = (&world.cluster.nodes()[0], world.cluster.admin(0).await);
+    let document = suspect_document(&officer, 0).await;
+    let [backups, target] = ["backups", "drill"].map(|name| world.cluster.folder().join(name));
+    rakit(["backup", text(&backups), "--ops", &live.ops]).await.expect_code(0);
+    let port = kit::ports::free(1).unwrap().to_string();
+    let words = [
+        "restore",
+        text(&backups),
+        "--cluster-dir",
+        text(&target),
+        "--nodes",
+        "1",
+        "--base-port",
+        &port,
+        "--json",
+    ];
+    let restored = rakit(words).await.expect_code(0);
+    let environment = live.environment.clone();
+    let drill = Node { environment, ..node::parse(&path_of("rakit"), &restored.stdout).unwrap().remove(0) };
+    let _process = serve(std::slice::from_ref(&drill)).await;
+
+    expect_alarm(&drill, "In a drill").await;
+    detect_suspects(&world, &officer).await;
+    expect_powerless(&drill).await;
+    assert_eq!(world.download(&live.public, &document).await, 200);
+    attachments(live, &["status"]).await.expect_code(0);
+
+    attachments(&drill, &[&TAKE_OVER[..], &["--from-living-owner"]].concat()).await.expect_code(0);
+    // The new owner would delete the photo, so the former one must not acknowledge it.
+    officer.upload("image/jpeg", photo(1, (64, 48))).await.expect_problem(503, "overloaded");
+    expect_alarm(live, "was taken over").await;
+}
+
+#[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
+async fn clone_with_the_same_epoch_removes_nothing_and_stores_no_verdict() {
+    let store = object_store().await;
+    let mut world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
+    let (live, officer) = (world.cluster.nodes()[0].clone(), world.cluster.admin(0).await);
+    let document = suspect_document(&officer, 0).await;
+    let clone = copy_of(&mut world).await;
+    let newer = named_photo(&officer, 1).await;
+    let process = serve(std::slice::from_ref(&clone)).await;
+
+    expect_alarm(&clone, "a clone of it").await;
+    expect_alarm(&live, "a clone of it").await;
+    detect_suspects(&world, &officer).await;
+    expect_powerless(&clone).await;
+    assert_eq!(world.download(&live.public, &document).await, 200);
+    expect_alarm(&live, "a clone of it").await;
+
+    drop(process);
+    // No scrub has run since the alarm, so a photo that the clone had moved would still be in the trash.
+    assert!(!store.has(&key("trash", name(&newer))).await);
+    attachments(&live, &TAKE_OVER).await.expect_code(0);
+    attachments(&live, &["rescan"]).await.expect_code(3);
+    attachments(&live, &["status"]).await.expect_code(0);
+    assert_eq!(world.download(&live.public, &document).await, 410);
+}
+
+#[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
+async fn older_clone_is_detected_while_the_live_cluster_is_down() {
+    let store = object_store().await;
+    let mut world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
+    let clone = copy_of(&mut world).await;
+    let (officer, mut index) = (world.cluster.admin(0).await, 0);
+    for (number, station) in (0..16).zip(kit::country::stations()) {
+        index = report(&officer, &station, &upload_photo(&officer, number).await).await;
+    }
+    wait::until("an announcement with the last form", async || {
+        let presence = store.get("2029/presence-v1/1.json").await.ok()?;
+        let presence: serde_json::Value = serde_json::from_slice(&presence).ok()?;
+        (presence["index"].as_u64()? >= index).then_some(())
+    })
+    .await;
+    world.cluster.kill(0).await;
+    let _process = serve(std::slice::from_ref(&clone)).await;
+    expect_alarm(&clone, "a clone of it").await;
+}
