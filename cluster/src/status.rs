@@ -25,8 +25,8 @@ pub struct MemberStatus {
     pub role: Role,
     /// Whether this node has a connection to the member or a recent acknowledgement from it. Always true for this node.
     pub reachable: bool,
-    /// The member's last known log index. The leader knows the index from replication. Other nodes use the applied
-    /// index from the member's last report.
+    /// The member's last known log index. This is the applied index in its last report, or the index that the leader
+    /// knows from replication if that is higher.
     pub index: Option<u64>,
     /// The member's release. `None` until the member has reported it.
     pub release: Option<String>,

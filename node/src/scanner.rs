@@ -82,6 +82,14 @@ impl Clamd {
         self.daemons.iter().find_map(|daemon| daemon.failure_within(FAILURE_ALARM_TIME))
     }
 
+    /// Whether no scanner is set, or none has its Unix socket. Only a scan shows that a TCP address is dead.
+    pub fn is_missing(&self) -> bool {
+        self.daemons.iter().all(|daemon| match &daemon.address {
+            ScannerAddress::Unix(path) => !path.exists(),
+            ScannerAddress::Tcp(_) => false,
+        })
+    }
+
     fn in_order(&self) -> Vec<&Daemon> {
         let mut daemons: Vec<&Daemon> = self.daemons.iter().collect();
         let first = self.scans.fetch_add(1, Ordering::Relaxed).checked_rem(daemons.len());

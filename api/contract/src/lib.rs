@@ -3,9 +3,9 @@
 //! The crate contains no server code and reads no state. `openapi.json` is generated from it.
 #![forbid(unsafe_code)]
 
-pub mod advice;
 pub mod ballot;
 pub mod client;
+pub mod conditions;
 pub mod credentials;
 pub mod demo;
 pub mod dto;

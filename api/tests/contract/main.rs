@@ -19,6 +19,7 @@ mod batches;
 mod client;
 mod common_headers;
 mod complaints;
+mod conditions;
 mod description;
 mod desk;
 mod discovery;

@@ -47,6 +47,8 @@ pub(crate) struct ModelNode {
     pub(crate) read_fault: Mutex<Option<ReadError>>,
     /// Makes `status()` panic.
     pub(crate) panicking: AtomicBool,
+    /// Replaces the result of `status()`.
+    pub(crate) status: Mutex<Option<Cluster>>,
     rollout: Mutex<Option<Rollout>>,
     pub(crate) failing_check: AtomicBool,
     /// Whether a backup was already requested.
@@ -76,6 +78,7 @@ impl ModelNode {
             fault_after_effect: AtomicBool::new(false),
             read_fault: Mutex::new(None),
             panicking: AtomicBool::new(false),
+            status: Mutex::default(),
             rollout: Mutex::default(),
             failing_check: AtomicBool::new(false),
             backup_ready: AtomicBool::new(false),
@@ -216,7 +219,7 @@ impl Operations for ModelNode {
         let (rollout, index) = (self.rollout.lock().unwrap().clone(), self.index());
         let mut cluster = Cluster { rollout, index, last_index: index, committed: index, ..cluster_status() };
         cluster.nodes.truncate(1);
-        cluster
+        self.status.lock().unwrap().clone().unwrap_or(cluster)
     }
 
     fn summary(&self) -> NodeSummary {

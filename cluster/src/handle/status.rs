@@ -121,11 +121,12 @@ impl<E: Engine> Cluster<E> {
 
     pub fn status(&self) -> Status {
         let Features { node, greetings, disk, replication, admission, .. } = self.features();
+        // Read the reports first, so that no healthy peer seems to be ahead of its leader.
+        let reports = greetings.reports();
         let metrics = node.metrics();
         let alive = node.alive();
         let membership = metrics.membership_config.membership();
         let voters = voters(membership);
-        let reports = greetings.reports();
         let myself = node.id();
         let applied = node.applied_index();
         let last_index = metrics.last_log_index.unwrap_or_default();
@@ -144,7 +145,7 @@ impl<E: Engine> Cluster<E> {
                 index: if own {
                     Some(last_index)
                 } else {
-                    matched(&metrics, id).or(report.map(|report| report.applied))
+                    matched(&metrics, id).max(report.map(|report| report.applied))
                 },
                 release: if own {
                     Some(node.settings().release.clone())

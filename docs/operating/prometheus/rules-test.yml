@@ -4,6 +4,38 @@
 rule_files: [rules.yml]
 evaluation_interval: 1m
 tests:
+  - name: ConditionCritical
+    interval: 1m
+    input_series:
+      - series: 'rakit_condition{job="rakit",instance="a:9443",code="clock-step",severity="fault",alert="ConditionCritical",member="1"}'
+        values: '_x5 1x20'
+      - series: 'rakit_condition{job="rakit",instance="b:9443",code="no-scanner",severity="notice",member="2"}'
+        values: '1x25'
+    alert_rule_test:
+      - {eval_time: 5m, alertname: ConditionCritical, exp_alerts: []}
+      - eval_time: 7m
+        alertname: ConditionCritical
+        exp_alerts:
+          - exp_labels: {job: rakit, code: clock-step, member: '1', severity: critical}
+            exp_annotations:
+              summary: 'The cluster has the condition "clock-step": run rakit health'
+              runbook_url: docs/operating/alerts.md#conditioncritical
+  - name: ConditionWarning
+    interval: 1m
+    input_series:
+      - series: 'rakit_condition{job="rakit",instance="a:9443",code="panics",severity="warning",alert="ConditionWarning",member="1"}'
+        values: '_x5 1x20'
+      - series: 'rakit_condition{job="rakit",instance="b:9443",code="no-scanner",severity="notice",member="2"}'
+        values: '1x25'
+    alert_rule_test:
+      - {eval_time: 9m, alertname: ConditionWarning, exp_alerts: []}
+      - eval_time: 11m
+        alertname: ConditionWarning
+        exp_alerts:
+          - exp_labels: {job: rakit, code: panics, member: '1', severity: warning}
+            exp_annotations:
+              summary: 'The cluster has the condition "panics": run rakit health'
+              runbook_url: docs/operating/alerts.md#conditionwarning
   - name: NodeDown
     interval: 1m
     input_series:

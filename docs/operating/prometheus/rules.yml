@@ -3,6 +3,23 @@
 # `severity: critical` is worth waking somebody for, `warning` can wait until the morning outside of the count. The job of the nodes is
 # called `rakit` or `rakit-cluster-NAME`, one for each cluster; `rules-test.yml` beside this file shows when each fires, and when it does not.
 groups:
+  # Each condition (docs/operating/monitor.md) names its alert. These two take the ones that no other rule covers.
+  - name: rakit-conditions
+    rules:
+      - alert: ConditionCritical
+        expr: max by (job, code, member) (rakit_condition{alert="ConditionCritical"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The cluster has the condition "{{ $labels.code }}": run rakit health'
+          runbook_url: docs/operating/alerts.md#conditioncritical
+      - alert: ConditionWarning
+        expr: max by (job, code, member) (rakit_condition{alert="ConditionWarning"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The cluster has the condition "{{ $labels.code }}": run rakit health'
+          runbook_url: docs/operating/alerts.md#conditionwarning
   # Single processes.
   - name: rakit-nodes
     rules:

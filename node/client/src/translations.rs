@@ -4,7 +4,6 @@
 //! the text if it does not know the code, which can happen when the node runs another release.
 
 use api_contract::client::NO_ANSWER;
-use api_contract::dto::cluster::Cluster;
 use api_contract::dto::flags::Flag;
 use api_contract::error::{Cause, Code, FieldError, ProblemBody};
 use node_setup::messages::{Language, language};
@@ -24,14 +23,6 @@ pub fn field(error: &FieldError) -> String {
 pub fn fields(errors: Option<&[FieldError]>) -> String {
     let lines = errors.into_iter().flatten().map(|error| format!("{}: {}", error.pointer, field(error)));
     lines.collect::<Vec<_>>().join("; ")
-}
-
-/// Why a node is not ready.
-pub fn not_ready(node: &Cluster) -> Vec<String> {
-    // In English, keep the node's original messages, because they also include the name of the failed check.
-    let causes = node.not_ready_causes.iter().filter(|_| language() != Language::English);
-    let texts = causes.map(|cause| translated(cause.as_ref())).chain(std::iter::repeat(None));
-    node.not_ready.iter().zip(texts).map(|(line, text)| text.unwrap_or_else(|| line.clone())).collect()
 }
 
 /// Explains why a call failed on all nodes. Uses the last error response (`problem`) if there was one, or else the last
@@ -103,7 +94,7 @@ const fn english_advice(code: Code) -> &'static str {
         Code::Infected => "The scanner found malware; the file is not stored.",
         Code::TooManyRequests => "Too many requests; wait a few minutes.",
         Code::Overloaded => "The node is busy; run it again.",
-        Code::NoLeader => "There is no leader; `rakit health` shows which nodes to start.",
+        Code::NoLeader => "There is no leader; `rakit health` shows which nodes are missing.",
         Code::Stale => "The node is behind; run it again, or ask another one.",
         Code::ScannerUnavailable => {
             "The node's virus scanner does not answer; check it, or ask another node."

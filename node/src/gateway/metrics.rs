@@ -72,6 +72,7 @@ impl Gateway {
         self.export_attachments(figures);
         self.export_upkeep(figures);
         self.export_transparency(figures);
+        self.export_failures(figures);
         self.process.export(figures);
         figures
             .counter(
@@ -79,6 +80,17 @@ impl Gateway {
                 "Log lines dropped because standard error was too slow",
             )
             .value(node_setup::stderr::dropped());
+    }
+
+    fn export_failures(&self, figures: &mut Exposition) {
+        let publisher = self.publisher.get();
+        figures.counter("rakit_panics_total", "Panics of this process").value(crate::panics::count());
+        figures
+            .counter("rakit_page_failures_total", "Renderings of a public page or event that failed")
+            .value(publisher.map_or(0, |publisher| publisher.page_failures()));
+        figures
+            .gauge("rakit_pages_failing", "Cached pages whose last rendering failed")
+            .value(publisher.map_or(0, |publisher| publisher.failing_pages()));
     }
 
     fn export_identity(&self, status: &Status, figures: &mut Exposition) {

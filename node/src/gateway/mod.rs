@@ -56,6 +56,8 @@ pub struct Gateway {
     rollout: Arc<ArcSwapOption<Rollout>>,
     process: Process,
     scanner: Arc<Clamd>,
+    /// Whether officers send photos to this node.
+    takes_uploads: bool,
     attachments: Arc<AttachmentStore>,
     signer: Arc<Signer>,
     shares: Arc<ShareCache>,
@@ -72,6 +74,7 @@ impl Gateway {
         settings: &Settings,
     ) -> Self {
         let process = Process::of(cluster.now());
+        let takes_uploads = !cluster.settings().edge && settings.attachments.upload_url.is_empty();
         Self {
             signer: Arc::new(Signer::new(cluster.clone(), &settings.node.data)),
             shares: Arc::default(),
@@ -85,6 +88,7 @@ impl Gateway {
             rollout: Arc::default(),
             process,
             scanner: Arc::new(Clamd::new(&settings.scanner)),
+            takes_uploads,
             attachments,
             maps_leaders: settings.site.leader_map,
             is_demo: Arc::default(),

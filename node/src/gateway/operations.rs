@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use api_contract::dto;
 use api_contract::dto::cluster::{
-    CertificateLife, Cluster, Equality, HashPoints, KnownLevels, MemberBody, StateHash,
+    CertificateLife, Cluster, Equality, HashPoints, KnownLevels, MemberBody, Signals, StateHash,
 };
 use api_contract::dto::roles::{DiskState, NodeRole};
 use api_contract::dto::rollout::Rollout;
@@ -23,7 +23,28 @@ use super::Gateway;
 /// How long `/livez` waits for Raft to respond: half the timeout of the shipped liveness probe.
 const RAFT_ANSWER_MAX: Duration = Duration::from_secs(1);
 
+const _: () = assert!(api_contract::conditions::LAG_ENTRIES_MAX == cluster::LAG_ENTRIES_MAX);
+
 impl Gateway {
+    fn signals(&self, rehearsal: bool) -> Signals {
+        Signals {
+            bucket_failure: self.attachments.failure(),
+            scanner_failure: self.scanner.failure(),
+            scanner_missing: self.takes_uploads && self.scanner.is_missing(),
+            attachments_lost: self.attachments.statistics().lost,
+            rehearsal,
+            clock_deviation_ms: self.cluster.clock_deviation_ms(),
+            clock_step_ms: self.cluster.clock_step_ms(),
+            log_time_ahead_ms: self.cluster.log_time_ahead_ms(),
+            snapshot_failing: self.cluster.is_snapshot_failing(),
+            pages_failing: self
+                .publisher
+                .get()
+                .map_or(0, |pages| tally::units::to_u64(pages.failing_pages())),
+            panics: crate::panics::count(),
+        }
+    }
+
     /// Days until each certificate of this node expires.
     fn certificates(&self) -> Vec<CertificateLife> {
         let now_s = (self.cluster.now().0 / 1_000).cast_signed();
@@ -92,6 +113,7 @@ impl Operations for Gateway {
                 cluster::DiskLevel::Scarce => DiskState::Scarce,
                 cluster::DiskLevel::Critical => DiskState::Critical,
             },
+            lost_index: member.lost_index,
             peer_address: member.member.peer_address,
             officer_url: member.member.officer_url,
             public_url: member.member.public_url,
@@ -116,6 +138,7 @@ impl Operations for Gateway {
             certificates: self.certificates(),
             equality: self.equality(),
             log_key_damaged: self.signer.is_key_damaged(),
+            signals: Some(self.signals(ledger.master_data.rehearsal.is_some())),
         }
     }
 
@@ -257,8 +280,6 @@ impl Operations for Gateway {
             clock_deviation_ms: status.clock_deviation_ms,
             attachments_missing: attachments.missing,
             attachments_lost: attachments.lost,
-            scanner_failure: self.scanner.failure(),
-            bucket_failure: self.attachments.failure(),
         }
     }
 

@@ -1,6 +1,7 @@
 //! Everyday operation: startup, checks, logs, joins and common commands.
 
 mod commands;
+mod conditions;
 mod forgotten;
 mod http;
 mod languages;

@@ -22,6 +22,7 @@ use crate::dto::session::{Account, SignInBody, SignedIn};
 use crate::dto::stations::{StationPage, TallyPage};
 use crate::dto::status::Status;
 use crate::dto::steps::{ReviewBody, Reviewed, StepBody};
+use crate::dto::storage::StorageStatus;
 use crate::dto::submission::TallyBody;
 use crate::dto::witnesses::WitnessBody;
 use crate::media::MediaType;
@@ -313,6 +314,16 @@ impl<T: Transport> Client<T> {
     /// Reports rollout progress to the addressed node. `None` means that the rollout has ended.
     pub async fn note_rollout(&self, rollout: Option<&Rollout>) -> Answer<()> {
         self.call_without_result(&Call::of(OpsCall::ReportRollout, &[]).with_json(&rollout)?).await
+    }
+
+    /// Where attachments are stored, as this node sees it.
+    pub async fn storage(&self) -> Answer<StorageStatus> {
+        self.call(&Call::of(OpsCall::GetStorage, &[])).await
+    }
+
+    /// Makes the node write, read and list in its bucket.
+    pub async fn check_bucket(&self) -> Answer<()> {
+        self.call_without_result(&Call::of(OpsCall::CheckBucket, &[])).await
     }
 
     pub async fn snapshot(&self) -> Answer<Snapshot> {

@@ -55,6 +55,37 @@ pub struct Cluster {
     /// Whether this node cannot sign the transparency log because its key file is damaged.
     #[serde(default)]
     pub log_key_damaged: bool,
+    /// Further facts about this node's health. Releases before 0.5.0 do not send them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub signals: Option<Signals>,
+}
+
+/// Facts about a node's health, from which its conditions are derived.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+#[serde(default)]
+pub struct Signals {
+    /// Why this node cannot use the bucket, or what must be repaired there.
+    pub bucket_failure: Option<String>,
+    /// A virus scanner's error, if its last scan failed recently.
+    pub scanner_failure: Option<String>,
+    /// Whether officers send photos to this node although it has no virus scanner.
+    pub scanner_missing: bool,
+    /// Attachments of accepted forms that have no intact copy.
+    pub attachments_lost: u64,
+    /// Whether a rehearsal is running.
+    pub rehearsal: bool,
+    /// This node's clock minus the median of the voters' clocks, in milliseconds. Includes `clock_step_ms`.
+    pub clock_deviation_ms: Option<i64>,
+    /// The step of the wall clock that this node does not follow, in milliseconds; 0 for none.
+    pub clock_step_ms: i64,
+    /// How far log time is ahead of this node's time, in milliseconds.
+    pub log_time_ahead_ms: u64,
+    /// Whether the last attempt to build a snapshot failed.
+    pub snapshot_failing: bool,
+    /// Cached public pages whose last rendering failed.
+    pub pages_failing: u64,
+    /// Panics since the process started.
+    pub panics: u64,
 }
 
 /// Whether the members' state hashes agree, as far as this node knows.
@@ -124,6 +155,9 @@ pub struct Member {
     pub draining: bool,
     /// Free disk space: `plenty`, `no-uploads`, `scarce` or `critical`.
     pub disk: DiskState,
+    /// The index of an entry that the member acknowledged and then lost. Only the leader that fenced it knows this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost_index: Option<u64>,
     /// Address for peers.
     pub peer_address: String,
     /// URL for officers.

@@ -13,7 +13,7 @@ pub struct Leadership {
     pub at: LogTime,
 }
 
-/// A point-in-time summary of one node: release, leader changes, throughput, disk, clock and scanner.
+/// A point-in-time summary of one node: release, leader changes, throughput, disk and clock.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct NodeSummary {
     pub release: String,
@@ -42,10 +42,6 @@ pub struct NodeSummary {
     pub attachments_missing: u64,
     /// How many of the missing attachments are on no node at all.
     pub attachments_lost: u64,
-    /// The virus scanner's error, if its last scan failed recently.
-    pub scanner_failure: Option<String>,
-    /// Why this node cannot use the bucket.
-    pub bucket_failure: Option<String>,
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -2,6 +2,7 @@
 //!
 //! Invariant: read-only. Exits 3 if it is unsafe to take a node out.
 
+use api_contract::conditions::Condition;
 use clap::Subcommand;
 use node_client::operator::{Operator, block_on};
 use node_client::output::Output;
@@ -10,9 +11,8 @@ use node_setup::text;
 use serde_json::json;
 use tally::ids::NodeId;
 
-use super::rollout::concerns;
 use crate::rollout::{NodePoller, messages};
-use crate::upgrade::{self, Concern, RolloutError};
+use crate::upgrade::{self, RolloutError};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Verb {
@@ -44,26 +44,26 @@ pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
             )));
         }
     }
-    let found: Vec<(NodeId, Vec<Concern>)> =
-        asked.into_iter().map(|node| (node, upgrade::concerns_without(&survey, node))).collect();
+    let found: Vec<(NodeId, Vec<Condition>)> =
+        asked.into_iter().map(|node| (node, upgrade::conditions_without(&survey, node))).collect();
     let shown = found.iter().map(|(node, found)| {
-        json!({"id": node.0, "may_go": !found.iter().any(Concern::stops), "concerns": concerns(found, Concern::stops).0})
+        json!({"id": node.0, "may_go": !found.iter().any(Condition::stops), "concerns": found.iter().map(messages::json).collect::<Vec<_>>()})
     });
     let shown: Vec<_> = shown.collect();
     output.answer(&json!({"leader": survey.leader().map(|node| node.0), "nodes": shown}), || {
         let mut lines = Vec::new();
         for (node, found) in &found {
             let id = node.0;
-            lines.push(if found.iter().any(Concern::stops) {
+            lines.push(if found.iter().any(Condition::stops) {
                 text!("simpul {id} tidak boleh pergi sekarang", "node {id} must not go now")
             } else {
                 text!("simpul {id} boleh pergi", "node {id} may go")
             });
-            lines.extend(concerns(found, Concern::stops).1.into_iter().map(|line| format!("  - {line}")));
+            lines.extend(found.iter().map(|one| format!("  - {}", messages::line(one))));
         }
         lines.join("\n")
     });
-    let stuck = found.iter().filter(|(_, found)| found.iter().any(Concern::stops)).count();
+    let stuck = found.iter().filter(|(_, found)| found.iter().any(Condition::stops)).count();
     if stuck == 0 {
         return Ok(());
     }

@@ -3,64 +3,117 @@
 //! Invariant: if the command did not query a member directly, that member counts as healthy only if a queried node
 //! reports it as reachable.
 
-use api_contract::dto::cluster::{Cluster, Member};
+use api_contract::conditions::{self, Condition, Kind, Severity};
+use api_contract::dto::cluster::Member;
 use node_client::operator::{Operator, block_on};
 use node_client::output::Output;
-use node_client::translations;
 use node_setup::failure::Failure;
+use node_setup::messages::{Language, language};
 use node_setup::text;
-use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 use tally::ids::NodeId;
 
 use super::level;
 use crate::rollout::{Answers, NodePoller, messages};
-use crate::upgrade::Concern;
 
-#[derive(Serialize)]
-struct NodeHealth {
-    id: u64,
-    address: String,
-    asked: bool,
-    healthy: bool,
-    reasons: Vec<String>,
-    /// The text of `reasons` in the operator's language.
-    #[serde(skip)]
-    shown: String,
+/// Exits 3 on any fault, 4 when no node answers.
+pub fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
+    let answers = block_on(async { Ok(NodePoller::new(operator)?.poll().await) })?;
+    if answers.nodes.is_empty() {
+        let why = answers.silent.iter().map(|(_, _, why)| why.as_str()).collect::<Vec<_>>().join("; ");
+        return Err(Failure::unavailable(text!(
+            "tidak ada simpul yang menjawab ({why}); periksa --ops, terowongannya, dan log simpulnya",
+            "no node answers ({why}); check --ops, the tunnels, and the nodes' logs"
+        )));
+    }
+    let health = Health::of(&answers);
+    output.answer(&health.json(), || health.text());
+    health.verdict()
 }
 
-impl NodeHealth {
-    fn of(member: &Member, own: Option<&Cluster>, answers: &Answers) -> Self {
-        let node = NodeId(member.id);
-        let asked = !answers.unasked().contains(&node);
-        let reasons: Vec<String> = match own {
-            Some(own) => {
-                let key = own.log_key_damaged.then(|| messages::concern(&Concern::LogKey { node }));
-                own.not_ready.iter().cloned().chain(key).collect()
+pub(super) struct Health<'a> {
+    answers: &'a Answers,
+    conditions: Vec<Condition>,
+}
+
+impl<'a> Health<'a> {
+    pub(super) fn of(answers: &'a Answers) -> Self {
+        Self { answers, conditions: answers.conditions() }
+    }
+
+    fn faults(&self) -> impl Iterator<Item = &Condition> {
+        self.conditions.iter().filter(|one| one.severity() == Severity::Fault)
+    }
+
+    pub(super) fn verdict(&self) -> Result<(), Failure> {
+        if let Some(fault) = self.faults().find(|fault| fault.node.is_none()) {
+            return Err(Failure::unhealthy(fault.text(language())));
+        }
+        let members = self.answers.members();
+        match members.iter().filter(|(member, _)| !self.reasons(member, language()).is_empty()).count() {
+            0 => Ok(()),
+            count => {
+                Err(Failure::unhealthy(text!("simpul yang tidak sehat: {count}", "unhealthy nodes: {count}")))
             }
-            None if asked => {
-                let silent =
-                    answers.silent.iter().filter(|(known, ..)| known.is_none_or(|known| known == node));
-                silent.map(|(_, _, why)| why.clone()).collect()
-            }
-            None if member.reachable => Vec::new(),
-            None => vec![text!("tidak terjangkau", "unreachable")],
-        };
-        let mut shown = own.map(translations::not_ready).unwrap_or_default();
-        shown.extend(reasons.iter().skip(shown.len()).cloned());
-        Self {
-            id: member.id,
-            address: member.peer_address.clone(),
-            asked,
-            healthy: reasons.is_empty(),
-            reasons,
-            shown: shown.join("; "),
         }
     }
 
-    fn line(&self) -> String {
-        let (id, address, reasons) = (self.id, &self.address, &self.shown);
-        match (self.healthy, self.asked) {
+    /// The member's faults. Its line already says "unhealthy", so the cause alone stands for an outage.
+    fn reasons(&self, member: &Member, language: Language) -> Vec<String> {
+        let reason = |fault: &Condition| {
+            let cause =
+                fault.cause_in(language).filter(|_| matches!(fault.kind, Kind::Silent | Kind::NotReady));
+            cause.unwrap_or_else(|| fault.text(language))
+        };
+        self.faults().filter(|fault| fault.node == Some(member.id)).map(reason).collect()
+    }
+
+    /// The advice, and all conditions that are not on a member's line.
+    fn advice(&self) -> Vec<String> {
+        let rest =
+            self.conditions.iter().filter(|one| one.node.is_none() || one.severity() != Severity::Fault);
+        self.answers.advice().into_iter().chain(rest.map(messages::line)).collect()
+    }
+
+    fn is_asked(&self, member: &Member) -> bool {
+        !self.answers.unasked().contains(&NodeId(member.id))
+    }
+
+    pub(super) fn json(&self) -> Value {
+        let node = |member: &Member| {
+            let reasons = self.reasons(member, Language::English);
+            json!({
+                "id": member.id, "address": member.peer_address, "asked": self.is_asked(member),
+                "healthy": reasons.is_empty(), "reasons": reasons,
+            })
+        };
+        let cluster = self.answers.newest().filter(|cluster| conditions::has_majority(cluster));
+        json!({
+            "healthy": self.verdict().is_ok(),
+            "leader": cluster.and_then(|cluster| cluster.leader),
+            "nodes": self.answers.members().into_iter().map(|(member, _)| node(member)).collect::<Vec<_>>(),
+            "advice": self.advice(),
+            "conditions": self.conditions.iter().map(messages::json).collect::<Vec<_>>(),
+            "level_available": level::available(self.answers),
+        })
+    }
+
+    pub(super) fn text(&self) -> String {
+        let mut lines: Vec<String> =
+            self.answers.members().into_iter().map(|(member, _)| self.line(member)).collect();
+        for advice in self.advice() {
+            if !lines.iter().any(|line| line.contains(&advice)) {
+                lines.push(advice);
+            }
+        }
+        lines.extend(level::available(self.answers).map(level::notice));
+        lines.join("\n")
+    }
+
+    fn line(&self, member: &Member) -> String {
+        let (id, address) = (member.id, &member.peer_address);
+        let reasons = self.reasons(member, language()).join("; ");
+        match (reasons.is_empty(), self.is_asked(member)) {
             (true, true) => text!("simpul {id} ({address}) sehat", "node {id} ({address}) is healthy"),
             (true, false) => text!(
                 "simpul {id} ({address}) terjangkau; tidak ditanya",
@@ -71,41 +124,5 @@ impl NodeHealth {
                 "node {id} ({address}) is unhealthy: {reasons}"
             ),
         }
-    }
-}
-
-/// Exits 3 when a member is unhealthy, 4 when no node answers.
-pub fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
-    let answers = block_on(async { Ok(NodePoller::new(operator)?.poll().await) })?;
-    let Some(cluster) = answers.newest() else {
-        let why = answers.silent.iter().map(|(_, _, why)| why.as_str()).collect::<Vec<_>>().join("; ");
-        return Err(Failure::unavailable(text!(
-            "tidak ada simpul yang menjawab ({why}); nyalakan simpulnya, buka terowongannya, atau periksa --ops",
-            "no node answers ({why}); start the nodes, open their tunnels, or check --ops"
-        )));
-    };
-    let nodes: Vec<_> =
-        answers.members().into_iter().map(|(member, own)| NodeHealth::of(member, own, &answers)).collect();
-    let (unhealthy, advice) = (nodes.iter().filter(|node| !node.healthy).count(), answers.advice());
-    let leader = cluster.leader.filter(|_| api_contract::advice::has_majority(cluster));
-    let healthy = unhealthy == 0 && leader.is_some();
-    let available = level::available(&answers);
-    let answer = json!({
-        "healthy": healthy, "leader": leader, "nodes": nodes, "advice": advice, "level_available": available,
-    });
-    output.answer(&answer, || {
-        let lines = nodes.iter().map(NodeHealth::line).chain(advice.iter().cloned());
-        lines.chain(available.map(level::notice)).collect::<Vec<_>>().join("\n")
-    });
-    match leader {
-        _ if healthy => Ok(()),
-        Some(_) => Err(Failure::unhealthy(text!(
-            "simpul yang tidak sehat: {unhealthy}",
-            "unhealthy nodes: {unhealthy}"
-        ))),
-        None => Err(Failure::unhealthy(text!(
-            "tidak ada pemimpin, jadi formulir tidak diterima; nyalakan mayoritas simpul",
-            "there is no leader, so no forms are taken; start a majority of the nodes"
-        ))),
     }
 }

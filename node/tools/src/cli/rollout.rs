@@ -5,6 +5,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use api_contract::conditions::{Condition, Kind, Severity};
 use clap::{ArgGroup, Args, ValueEnum};
 use futures_util::future::select_all;
 use node_client::operator::{Operator, block_on};
@@ -16,8 +17,8 @@ use serde_json::{Value, json};
 use tally::Levels;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use crate::rollout::{Addresses, Lock, NodePoller, Remote, Restarter, StateFile, messages};
-use crate::upgrade::{self, Concern, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
+use crate::rollout::{Addresses, Ignored, Lock, NodePoller, Remote, Restarter, StateFile, messages};
+use crate::upgrade::{self, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// After a pause longer than this, a rollout of settings or certificates needs `--resume` to continue. The operator may
@@ -82,6 +83,8 @@ pub struct Arguments {
     #[arg(long, value_name = "SECONDS", default_value_t = 120, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     patience: u64,
     #[command(flatten)]
+    ignored: Ignored,
+    #[command(flatten)]
     operator: Operator,
 }
 
@@ -96,7 +99,7 @@ enum RolloutKind {
 /// Exits 3 if the rollout halts, 4 if no node responds, 5 if the request is impossible.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     block_on(async {
-        let mut poller = NodePoller::new(&arguments.operator)?;
+        let mut poller = NodePoller::new(&arguments.operator)?.ignoring(&arguments.ignored);
         let file = StateFile(arguments.state.clone());
         let patience = Duration::from_secs(arguments.patience);
         // Take the lock before reading anything: the process that holds it may still change the nodes and the state
@@ -311,29 +314,24 @@ fn failure(error: &RolloutError) -> Failure {
         | RolloutError::Drain(..)
         | RolloutError::Restart(..)
         | RolloutError::Release(..)
+        | RolloutError::Faulty(..)
         | RolloutError::StillDrained(..)
         | RolloutError::NotRecovered(..) => Failure::unhealthy(text),
     }
 }
 
-/// Renders concerns as JSON and as text lines. The JSON also says whether each concern stops a rollout.
-pub(super) fn concerns(found: &[Concern], stops: impl Fn(&Concern) -> bool) -> (Vec<Value>, Vec<String>) {
-    let shown = found.iter().map(|concern| {
-        json!({
-            "code": messages::code(concern),
-            "node": messages::node(concern),
-            "stops": stops(concern),
-            "text": messages::concern(concern),
-        })
-    });
-    (shown.collect(), found.iter().map(messages::concern).collect())
-}
-
 fn show(rollout: &Rollout, survey: &Survey, output: &Output) {
     let order: Vec<u64> = rollout.waiting(survey).iter().map(|node| node.0).collect();
-    let mut found = upgrade::current_concerns(survey);
-    found.retain(|concern| !matches!(concern, Concern::Releases(_)));
-    let (shown, lines) = concerns(&found, |concern| concern.stops() && !rollout.replaces_expired(survey));
+    let mut found = upgrade::current_conditions(survey);
+    found.retain(|one| {
+        one.severity() != Severity::Notice && !matches!(one.kind, Kind::Releases | Kind::RolloutHalted)
+    });
+    let shown = |one: &Condition| {
+        let mut shown = messages::json(one);
+        shown["stops"] = (one.stops() && !rollout.replaces_expired(survey)).into();
+        shown
+    };
+    let shown: Vec<Value> = found.iter().map(shown).collect();
     let done: Vec<u64> = rollout.done.iter().map(|node| node.0).collect();
     let current = rollout.current.map(|node| node.0);
     let answer = json!({
@@ -347,8 +345,8 @@ fn show(rollout: &Rollout, survey: &Survey, output: &Output) {
         } else {
             text!("urutan: {numbers} (pemimpin terakhir)", "order: {numbers} (the leader last)")
         };
-        for line in &lines {
-            text.extend(["\n- ", line]);
+        for one in &found {
+            text.extend(["\n- ", &messages::line(one)]);
         }
         text
     });

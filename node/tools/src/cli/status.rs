@@ -6,6 +6,7 @@
 use std::io::{IsTerminal as _, Write as _};
 use std::time::Duration;
 
+use api_contract::conditions::{Condition, Severity};
 use api_contract::dto::cluster::{Cluster, Member};
 use api_contract::dto::roles::{DiskState, NodeRole};
 use api_contract::dto::rollout::Rollout;
@@ -19,9 +20,8 @@ use serde_json::{Value, json};
 use tally::ids::NodeId;
 use tally::units;
 
-use super::rollout::concerns;
-use crate::rollout::{Answers, NodePoller, messages};
-use crate::upgrade::{self, Concern, RolloutError};
+use crate::rollout::{Answers, Ignored, NodePoller, messages};
+use crate::upgrade::RolloutError;
 
 /// Interval between the two samples that give the commit rate.
 const PACE_INTERVAL: Duration = Duration::from_millis(500);
@@ -35,13 +35,15 @@ pub struct Arguments {
     #[arg(long)]
     watch: bool,
     #[command(flatten)]
+    ignored: Ignored,
+    #[command(flatten)]
     operator: Operator,
 }
 
-/// Exits 3 on a problem that would block a rollout, 4 if no node answers.
+/// Exits 3 on a fault that harms the cluster, 4 if no node answers.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     block_on(async {
-        let mut poller = NodePoller::new(&arguments.operator)?;
+        let mut poller = NodePoller::new(&arguments.operator)?.ignoring(&arguments.ignored);
         let mut screen = Screen::poll(&mut poller, PACE_INTERVAL).await;
         if !arguments.watch {
             output.answer(&screen.json(), || screen.text());
@@ -67,7 +69,7 @@ struct Screen {
     answers: Answers,
     /// Members that were not queried, because the operator did not give their addresses.
     unasked: Vec<NodeId>,
-    alarms: Vec<Concern>,
+    conditions: Vec<Condition>,
     leader: Option<NodeId>,
     /// Entries committed per second between the two samples.
     pace_per_second: u64,
@@ -81,33 +83,30 @@ impl Screen {
         let before = poller.poll().await.survey().committed();
         tokio::time::sleep(interval).await;
         let answers = poller.poll().await;
-        let survey = answers.survey();
-        // The operator may name only some nodes. The other members are not polled, so their silence is no alarm.
-        let unasked = answers.unasked();
-        let reported = answers.newest().and_then(|reported| reported.leader).map(NodeId);
-        let leader = survey.leader().or(reported.filter(|_| !unasked.is_empty()));
-        let mut alarms = upgrade::current_concerns(&survey);
-        alarms.retain(|alarm| {
-            let not_asked = matches!(alarm, Concern::Silent { node, .. } if unasked.contains(node));
-            !not_asked && (leader.is_none() || *alarm != Concern::NoLeader)
-        });
-        let interval_ms = units::millis(interval).max(1);
-        let entries = if before == 0 { 0 } else { survey.committed().saturating_sub(before) };
+        let entries = if before == 0 { 0 } else { answers.survey().committed().saturating_sub(before) };
+        Self::of(answers, entries.saturating_mul(1_000) / units::millis(interval).max(1))
+    }
+
+    fn of(answers: Answers, pace_per_second: u64) -> Self {
         Self {
-            unasked,
-            alarms,
-            leader,
-            pace_per_second: entries.saturating_mul(1_000) / interval_ms,
+            unasked: answers.unasked(),
+            conditions: answers.conditions(),
+            leader: answers.leader(),
+            pace_per_second,
             answers,
         }
+    }
+
+    fn alarms(&self) -> impl Iterator<Item = &Condition> {
+        self.conditions.iter().filter(|one| one.severity() != Severity::Notice)
     }
 
     fn verdict(&self) -> Result<(), Failure> {
         if self.answers.nodes.is_empty() {
             return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));
         }
-        match self.alarms.iter().find(|alarm| alarm.stops()) {
-            Some(alarm) => Err(Failure::unhealthy(messages::concern(alarm))),
+        match self.alarms().find(|alarm| alarm.harms_cluster()) {
+            Some(alarm) => Err(Failure::unhealthy(messages::line(alarm))),
             None => Ok(()),
         }
     }
@@ -152,7 +151,8 @@ impl Screen {
             "pace_per_second": self.pace_per_second,
             "nodes": self.answers.members().into_iter().map(node).collect::<Vec<_>>(),
             "silent": self.answers.silent.iter().map(|(_, url, why)| json!({"url": url, "why": why})).collect::<Vec<_>>(),
-            "alarms": concerns(&self.alarms, Concern::stops).0,
+            "alarms": self.alarms().map(messages::json).collect::<Vec<_>>(),
+            "conditions": self.conditions.iter().map(messages::json).collect::<Vec<_>>(),
             "rollout": self.rollout(),
         })
     }
@@ -185,12 +185,16 @@ impl Screen {
             let (goal, step) = (&rollout.goal, &rollout.step);
             lines.push(text!("pergantian ({goal}): {step}", "rollout ({goal}): {step}"));
         }
-        let advice = self.answers.advice();
-        if self.alarms.is_empty() && advice.is_empty() {
+        let mut alarms: Vec<String> = self.alarms().map(messages::line).collect();
+        let advice: Vec<String> =
+            self.answers.advice().into_iter().filter(|one| !alarms.contains(one)).collect();
+        alarms.extend(advice);
+        if alarms.is_empty() {
             lines.push(text!("tidak ada alarm", "no alarms"));
         }
-        lines.extend(self.alarms.iter().map(|alarm| format!("! {}", messages::concern(alarm))));
-        lines.extend(advice.iter().map(|advice| format!("! {advice}")));
+        lines.extend(alarms.iter().map(|alarm| format!("! {alarm}")));
+        let notices = self.conditions.iter().filter(|one| one.severity() == Severity::Notice);
+        lines.extend(notices.map(messages::line));
         lines.extend(super::level::available(&self.answers).map(super::level::notice));
         lines.join("\n")
     }
@@ -250,4 +254,95 @@ fn header() -> Vec<String> {
         text!("diska", "disk"),
         text!("sertifikat", "certificates"),
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use api_contract::conditions::{self, Gate, Kind};
+    use node_setup::messages::language;
+
+    use super::*;
+    use crate::cli::health::Health;
+    use crate::upgrade::{self, Goal};
+
+    const SAMPLES: &str = include_str!("../../../../api/contract/src/conditions/samples.json");
+
+    /// The status of node 1 with the changes of the sample `name`, and the sample itself.
+    fn sample(name: &str) -> (Cluster, Value) {
+        let file: Value = serde_json::from_str(SAMPLES).unwrap();
+        let (mut status, sample) = (file["healthy"].clone(), file["samples"][name].clone());
+        for (pointer, value) in sample["changes"].as_object().into_iter().flatten() {
+            let (parent, key) = pointer.rsplit_once('/').unwrap();
+            status.pointer_mut(parent).unwrap()[key] = value.clone();
+        }
+        (serde_json::from_value(status).unwrap(), sample)
+    }
+
+    fn from_first_node(first: &Cluster) -> Answers {
+        Answers { nodes: [(NodeId(1), first.clone())].into(), ..Answers::default() }
+    }
+
+    /// The other nodes see the same members as node 1, except that they know of no fence.
+    fn from_all_nodes(first: &Cluster) -> Answers {
+        let mut answers = from_first_node(first);
+        let nodes: Vec<_> =
+            first.nodes.iter().map(|one| Member { lost_index: None, ..one.clone() }).collect();
+        for member in &first.nodes[1..] {
+            let own = Cluster { node: member.id, leader: first.leader, nodes: nodes.clone(), ..sample("").0 };
+            if member.reachable {
+                answers.nodes.insert(NodeId(member.id), own);
+            } else {
+                answers.silent.push((Some(NodeId(member.id)), "url".into(), "refused".into()));
+            }
+        }
+        answers
+    }
+
+    fn assert_shown(answers: Answers, found: &Condition, expected: &Value) {
+        let (kind, screen) = (found.kind, Screen::of(answers, 0));
+        let health = Health::of(&screen.answers);
+        for (verb, verdict, json, text) in [
+            ("status", screen.verdict(), screen.json(), screen.text()),
+            ("health", health.verdict(), health.json(), health.text()),
+        ] {
+            assert_eq!(expected[verb], if verdict.is_ok() { 0 } else { 3 }, "{kind:?}, {verb}: {text}");
+            let mut listed = json["conditions"].as_array().unwrap().iter();
+            assert!(listed.any(|one| one["code"] == found.code()), "{kind:?}, {verb}: {json}");
+            let words = found.cause.as_deref().unwrap_or(found.message(language()));
+            assert!(text.contains(words), "{kind:?}, {verb}: {text}");
+        }
+    }
+
+    #[test]
+    fn every_condition_appears_in_status_health_and_the_gate_of_a_rollout() {
+        let of_commands = [Kind::Silent, Kind::NoMajority, Kind::NoSuccessor];
+        for kind in Kind::ALL.iter().filter(|kind| !of_commands.contains(kind)) {
+            let (first, expected) = sample(&format!("{kind:?}"));
+            let found = conditions::of(&first).into_iter().find(|found| found.kind == *kind);
+            let found = found.unwrap_or_else(|| panic!("{kind:?} is not detected"));
+            assert_shown(from_first_node(&first), &found, &expected);
+            // A drained node that is asked reports that it is not ready instead.
+            if *kind != Kind::Drained {
+                assert_shown(from_all_nodes(&first), &found, &expected);
+            }
+            let (survey, rollout) =
+                (from_all_nodes(&first).survey(), upgrade::Rollout::new("c".into(), Goal::Settings));
+            let effect = if !upgrade::blockers(&rollout, &survey, NodeId(4)).is_empty() {
+                "waits"
+            } else if upgrade::gated(&survey, NodeId(1), Gate::Restarted).is_empty() {
+                "goes on"
+            } else {
+                "halts"
+            };
+            assert_eq!(expected["rollout"], effect, "{kind:?}");
+        }
+    }
+
+    #[test]
+    fn fenced_node_gets_no_advice_for_unreachable_nodes() {
+        let screen = Screen::of(from_all_nodes(&sample("Fenced").0), 0);
+        for text in [screen.text(), Health::of(&screen.answers).text()] {
+            assert!(text.contains("rolled-back.md") && !text.contains("rakit node replace"), "{text}");
+        }
+    }
 }

@@ -8,6 +8,7 @@ use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use api_contract::conditions::Kind;
 use api_contract::dto::rollout::{Rollout as Note, TEXT_BYTES_MAX};
 use node_client::client::failure;
 use node_client::output::Output;
@@ -18,7 +19,7 @@ use tokio::time::Instant;
 
 use super::lock::Lock;
 use super::messages;
-use super::poller::NodePoller;
+use super::poller::{NodePoller, storage};
 use super::state::StateFile;
 use crate::upgrade::{Event, Fleet, Goal, Rollout, Survey};
 
@@ -115,6 +116,19 @@ impl Fleet for Remote {
 
     async fn restart(&mut self, node: NodeId, release: Option<&str>) -> Result<(), String> {
         self.run_hook(node, release).await
+    }
+
+    async fn check_bucket(&mut self, node: NodeId) -> Result<(), String> {
+        if self.poller.ignores(Kind::Bucket) {
+            return Ok(());
+        }
+        let client = self.poller.one(node)?;
+        match storage(&client).await? {
+            Some(storage) if storage.url.is_some() => {
+                client.check_bucket().await.map(drop).map_err(error_text)
+            }
+            Some(_) | None => Ok(()),
+        }
     }
 
     fn save(&mut self, rollout: &Rollout) -> Result<(), String> {

@@ -2,81 +2,33 @@
 //!
 //! Invariant: each message about a halted rollout says what to do next.
 
-use api_contract::advice;
+use api_contract::conditions::{Condition, Severity};
 use api_contract::dto::cluster::Cluster;
 use node_setup::messages::language;
 use node_setup::text;
+use serde_json::{Value, json};
 use tally::ids::NodeId;
 
-use crate::upgrade::{Concern, Event, Goal, Rollout, RolloutError};
+use crate::upgrade::{Event, Goal, Rollout, RolloutError};
 
-/// A short, stable name for a problem found in the cluster, for use in scripts.
-pub const fn code(concern: &Concern) -> &'static str {
-    match concern {
-        Concern::Silent { .. } => "silent",
-        Concern::NoLeader => "no-leader",
-        Concern::NoMajority { .. } => "no-majority",
-        Concern::NoSuccessor => "no-successor",
-        Concern::NotReady { .. } => "not-ready",
-        Concern::Behind { .. } => "behind",
-        Concern::Disk { .. } => "disk",
-        Concern::Certificate { .. } => "certificate",
-        Concern::Level { .. } => "level",
-        Concern::LogKey { .. } => "log-key",
-        Concern::Releases(_) => "releases",
+/// A condition as a line of text.
+pub fn line(condition: &Condition) -> String {
+    let text = condition.text(language());
+    match condition.severity() {
+        Severity::Fault | Severity::Warning => text,
+        Severity::Notice => text!("catatan: {text}", "notice: {text}"),
     }
 }
 
-pub const fn node(concern: &Concern) -> Option<u64> {
-    match concern {
-        Concern::Silent { node, .. }
-        | Concern::NotReady { node, .. }
-        | Concern::Behind { node, .. }
-        | Concern::Disk { node, .. }
-        | Concern::Certificate { node, .. }
-        | Concern::LogKey { node }
-        | Concern::Level { node, .. } => Some(node.0),
-        Concern::NoLeader | Concern::NoMajority { .. } | Concern::NoSuccessor | Concern::Releases(_) => None,
-    }
-}
-
-pub fn concern(concern: &Concern) -> String {
-    let id = node(concern).unwrap_or_default();
-    match concern {
-        Concern::Silent { why, .. } => {
-            text!("simpul {id} tidak menjawab: {why}", "node {id} does not answer: {why}")
-        }
-        Concern::NoLeader => text!(
-            "tidak ada pemimpin yang dikenal mayoritas; lihat simpul mana yang tidak menjawab",
-            "no leader that a majority knows; see which nodes do not answer"
-        ),
-        Concern::NoMajority { sound, needed } => text!(
-            "tersisa {sound} pemilik suara yang sehat, perlu {needed}; pulihkan yang lain dahulu",
-            "{sound} sound voters would be left, {needed} are needed; repair the others first"
-        ),
-        Concern::NoSuccessor => text!(
-            "tidak ada simpul lain yang dapat memimpin; pulihkan yang lain dahulu",
-            "no other node could lead; repair the others first"
-        ),
-        Concern::NotReady { why, .. } => {
-            text!("simpul {id} belum siap: {why}", "node {id} is not ready: {why}")
-        }
-        Concern::Behind { entries, .. } => texts::node_behind(id, entries).text(language()),
-        Concern::Disk { disk, .. } => advice::disk(id, *disk).text(language()),
-        Concern::Certificate { name, days, .. } => advice::certificate(id, name, *days).text(language()),
-        Concern::Level { level, levels, .. } => {
-            let (oldest, newest) = (levels.oldest, levels.newest);
-            text!(
-                "rilis simpul {id} mengenal tingkat {oldest} sampai {newest}, yang berlaku {level}",
-                "the release of node {id} knows levels {oldest} to {newest}, {level} is in force"
-            )
-        }
-        Concern::LogKey { .. } => texts::log_key_damaged(id).text(language()),
-        Concern::Releases(releases) => {
-            let releases = releases.join(", ");
-            text!("rilis berbeda-beda: {releases}", "releases differ: {releases}")
-        }
-    }
+/// A condition in the output of `--json`.
+pub fn json(condition: &Condition) -> Value {
+    json!({
+        "code": condition.code(),
+        "severity": condition.severity().name(),
+        "node": condition.node,
+        "stops": condition.stops(),
+        "text": condition.text(language()),
+    })
 }
 
 /// Advice for the operator about a node that responds but is not a member; `None` for a member.
@@ -110,8 +62,8 @@ pub fn event(rollout: &Rollout, event: Event<'_>) -> String {
             let goal = goal(rollout);
             text!("simpul {id}: diperiksa ({goal})", "node {id}: checking ({goal})")
         }
-        Event::Holding(NodeId(id), concerns) => {
-            let why = concerns.first().map(concern).unwrap_or_default();
+        Event::Holding(NodeId(id), blocking) => {
+            let why = blocking.first().map(line).unwrap_or_default();
             text!("simpul {id}: menunggu, {why}", "node {id}: waiting, {why}")
         }
         Event::Draining(NodeId(id)) => text!("simpul {id}: diistirahatkan", "node {id}: draining"),
@@ -138,8 +90,8 @@ pub fn event(rollout: &Rollout, event: Event<'_>) -> String {
 /// Why a rollout stopped and what to do.
 pub fn halt_reason(error: &RolloutError) -> String {
     match error {
-        RolloutError::Unhealthy(NodeId(id), concerns) => {
-            let why = concerns.iter().map(concern).collect::<Vec<_>>().join("; ");
+        RolloutError::Unhealthy(NodeId(id), blocking) => {
+            let why = blocking.iter().map(line).collect::<Vec<_>>().join("; ");
             text!(
                 "berhenti sebelum simpul {id}: {why}; setelah pulih jalankan perintah yang sama",
                 "stopped before node {id}: {why}; once that is fixed, run the same command again"
@@ -150,8 +102,8 @@ pub fn halt_reason(error: &RolloutError) -> String {
             "no node answers; check --cluster or --ops"
         ),
         RolloutError::Silent(NodeId(id), why) => text!(
-            "simpul {id} tidak menjawab: {why}; nyalakan atau keluarkan simpul itu, lalu jalankan perintah yang sama",
-            "node {id} does not answer: {why}; start it or remove it, then run the same command again"
+            "simpul {id} tidak menjawab: {why}; baca lognya dan pulihkan, atau keluarkan simpul itu, lalu jalankan perintah yang sama",
+            "node {id} does not answer: {why}; read its log and repair it, or remove it, then run the same command again"
         ),
         RolloutError::Drain(NodeId(id), why) => text!(
             "simpul {id} tidak dapat diistirahatkan: {why}; simpul itu tetap dipakai, jalankan perintah yang sama nanti",
@@ -173,6 +125,13 @@ pub fn halt_reason(error: &RolloutError) -> String {
             "simpul {id} tidak kembali: {why}; lihat catatannya (rilis yang tidak mengenal tingkat yang berlaku berakhir dengan 5), lalu jalankan lagi atau kembali dengan --back; simpul lain tidak disentuh",
             "node {id} did not come back: {why}; see its log (a release that does not know the level in force ends with 5), then run again or return with --back; no other node is touched"
         ),
+        RolloutError::Faulty(NodeId(id), condition) => {
+            let (why, code) = (line(condition), condition.code());
+            text!(
+                "berhenti setelah simpul {id}, simpul lain tidak disentuh: {why}; setelah diperbaiki jalankan perintah yang sama, atau teruskan dengan --ignore {code}",
+                "stopped after node {id}, no other node is touched: {why}; once that is fixed, run the same command again, or go on with --ignore {code}"
+            )
+        }
         RolloutError::StillDrained(NodeId(id), why) => text!(
             "simpul {id} tidak dipakai: {why}; pakai lagi dengan rakit node resume {id}, atau jalankan perintah yang sama",
             "node {id} is still drained: {why}; resume it with rakit node resume {id}, or run the same command again"

@@ -7,19 +7,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api_contract::client::{Client, ClientError};
-use api_contract::dto::cluster::{Cluster, Member};
-use api_contract::dto::roles::DiskState;
+use api_contract::conditions::{self, Condition, Kind};
+use api_contract::dto::cluster::{Cluster, Member, Signals};
 use api_contract::dto::rollout::Rollout;
+use api_contract::dto::storage::StorageStatus;
+use api_contract::error::Code;
+use clap::Args;
 use node_client::operator::{Operator, OperatorClient, once, settings};
 use node_client::translations;
 use node_client::transport::HttpTransport;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde::{Deserialize, Serialize};
-use tally::Levels;
 use tally::ids::NodeId;
 
-use crate::upgrade::{Certificate, NodeReport, Peer, Survey};
+use crate::upgrade::{self, Survey};
 
 /// A node that does not answer within this time is shown as silent.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
@@ -27,6 +29,14 @@ const ANSWER_MAX: Duration = Duration::from_secs(2);
 const NOTE_MAX: Duration = Duration::from_millis(300);
 /// Timeout for a request that changes a node. The node may wait several seconds for a leader.
 const CHANGE_MAX: Duration = Duration::from_secs(15);
+
+#[derive(Clone, Debug, Default, Args)]
+pub struct Ignored {
+    /// Disregard a condition that you know of; may be repeated
+    /// | Mengabaikan kondisi yang sudah diketahui; boleh diulang
+    #[arg(long = "ignore", value_name = "CODE", value_parser = ["bucket", "scanner", "clock-step"])]
+    codes: Vec<String>,
+}
 
 /// A client of the ops listeners of all nodes.
 pub struct NodePoller {
@@ -36,6 +46,7 @@ pub struct NodePoller {
     notified: Vec<OperatorClient>,
     /// Each node's addresses, keyed by the id that the node last reported.
     found: BTreeMap<NodeId, NodeAddress>,
+    ignored: Ignored,
 }
 
 /// A node's ops URL and host. Part of the format of a rollout's state file.
@@ -54,6 +65,7 @@ pub struct Answers {
     pub nodes: BTreeMap<NodeId, Cluster>,
     /// Addresses that did not answer, with the reason.
     pub silent: Vec<(Option<NodeId>, String, String)>,
+    pub ignored: Ignored,
 }
 
 impl NodePoller {
@@ -67,17 +79,32 @@ impl NodePoller {
             endpoints.iter().map(client).collect::<Vec<_>>()
         };
         let (clients, notified) = (clients(ANSWER_MAX), clients(NOTE_MAX));
-        Ok(Self { transport, endpoints, clients, notified, found: BTreeMap::new() })
+        Ok(Self {
+            transport,
+            endpoints,
+            clients,
+            notified,
+            found: BTreeMap::new(),
+            ignored: Ignored::default(),
+        })
+    }
+
+    #[must_use]
+    pub fn ignoring(self, ignored: &Ignored) -> Self {
+        Self { ignored: ignored.clone(), ..self }
+    }
+
+    pub fn ignores(&self, kind: Kind) -> bool {
+        self.ignored.codes.iter().any(|code| code == kind.declaration().code)
     }
 
     pub async fn poll(&mut self) -> Answers {
-        let asked = self.clients.iter().map(async |client| client.cluster().await);
+        let asked = self.clients.iter().map(status);
         let answered = futures_util::future::join_all(asked).await;
-        let mut answers = Answers::default();
+        let mut answers = Answers { ignored: self.ignored.clone(), ..Answers::default() };
         for ((known, url), answer) in self.endpoints.iter().zip(answered) {
             match answer {
-                Ok(answer) => {
-                    let reported = answer.value;
+                Ok(reported) => {
                     let node = NodeId(reported.node);
                     let host =
                         reported.own().map(|own| host_of(&own.peer_address).to_owned()).unwrap_or_default();
@@ -90,7 +117,25 @@ impl NodePoller {
                 }
             }
         }
+        self.find_members_ahead(&mut answers).await;
         answers
+    }
+
+    /// Records in the leader's answer which members have applied more than its log holds. A member that answered after
+    /// the leader may just be newer, so the leader is asked again.
+    async fn find_members_ahead(&self, answers: &mut Answers) -> Option<()> {
+        let highest = answers.newest()?.index;
+        let is_overtaken =
+            |status: &&Cluster| status.leader == Some(status.node) && status.last_index < highest;
+        let leader = NodeId(answers.nodes.values().find(is_overtaken)?.node);
+        let url = &self.found.get(&leader)?.ops;
+        let client = self.clients.get(self.endpoints.iter().position(|(_, known)| known == url)?)?;
+        let mut again = status(client).await.ok().filter(|again| is_overtaken(&again))?;
+        for member in &mut again.nodes {
+            let own = answers.nodes.get(&NodeId(member.id)).filter(|own| own.term <= again.term);
+            member.index = member.index.max(own.map(|own| own.index));
+        }
+        answers.nodes.insert(leader, again).map(drop)
     }
 
     fn number_of(&self, url: &str) -> Option<NodeId> {
@@ -155,11 +200,38 @@ impl Answers {
     /// The responses as input for the rollout planner.
     pub fn survey(&self) -> Survey {
         let known = self.silent.iter().filter_map(|(node, _, why)| Some(((*node)?, why.clone())));
-        Survey::new(
-            self.nodes.values().map(node_report).collect(),
-            &known.collect(),
-            &self.unknown_address_error(),
-        )
+        let answers: Vec<Cluster> = self.nodes.values().cloned().collect();
+        Survey::new(&answers, &known.collect(), &self.unknown_address_error()).ignoring(&self.ignored.codes)
+    }
+
+    /// The leader that a majority agrees on. If the operator named only some nodes, their word is enough.
+    pub fn leader(&self) -> Option<NodeId> {
+        let newest =
+            self.newest().filter(|newest| conditions::has_majority(newest) && !self.unasked().is_empty());
+        self.survey().leader().or_else(|| newest?.leader.map(NodeId))
+    }
+
+    /// All conditions, the most severe first. A member that was not queried is judged by what a peer knows of it.
+    pub fn conditions(&self) -> Vec<Condition> {
+        let unasked = self.unasked();
+        let is_unasked = |one: &Condition| one.node.is_some_and(|node| unasked.contains(&NodeId(node)));
+        let mut found = upgrade::current_conditions(&self.survey());
+        found.retain(|one| !(one.kind == Kind::Silent && is_unasked(one)));
+        found.retain(|one| one.kind != Kind::NoLeader || self.leader().is_none());
+        for one in self.newest().map(conditions::of).unwrap_or_default() {
+            if is_unasked(&one) && !one.node.is_some_and(|node| self.is_fenced(node)) && !found.contains(&one)
+            {
+                found.push(one);
+            }
+        }
+        found.sort_by_key(Condition::severity);
+        found
+    }
+
+    /// Only one node may know that a member is fenced. The others take it for unreachable, and advise accordingly.
+    fn is_fenced(&self, node: u64) -> bool {
+        let mut members = self.nodes.values().flat_map(|status| &status.nodes);
+        members.any(|member| member.id == node && member.lost_index.is_some())
     }
 
     /// Members that were not queried because the operator gave no address for them. Returns an empty list if an address
@@ -215,9 +287,9 @@ impl Answers {
     pub fn advice(&self) -> Vec<String> {
         let Some(cluster) = self.newest() else { return Vec::new() };
         let silent = self.members().into_iter().filter(|(_, own)| own.is_none());
-        let advice = (silent.filter(|(member, _)| !member.reachable)).map(|(member, _)| {
-            api_contract::advice::unreachable(member, cluster).text(node_setup::messages::language())
-        });
+        let advice = (silent.filter(|(member, _)| !member.reachable && !self.is_fenced(member.id))).map(
+            |(member, _)| conditions::unreachable(member, cluster).text(node_setup::messages::language()),
+        );
         advice
             .chain(self.nodes.keys().filter_map(|node| super::messages::outsider(node.0, cluster)))
             .collect()
@@ -235,6 +307,25 @@ impl Answers {
     }
 }
 
+/// A node's status. Release 0.4.0 reports its bucket only in a call of its own.
+async fn status(client: &OperatorClient) -> Result<Cluster, ClientError> {
+    let mut status = client.cluster().await?.value;
+    if status.signals.is_none() {
+        let bucket_failure = storage(client).await.map_or_else(Some, |storage| storage?.failure);
+        status.signals = Some(Signals { bucket_failure, ..Signals::default() });
+    }
+    Ok(status)
+}
+
+/// Where a node stores attachments; `None` for a release that knows no buckets.
+pub(super) async fn storage(client: &OperatorClient) -> Result<Option<StorageStatus>, String> {
+    match client.storage().await {
+        Ok(answer) => Ok(Some(answer.value)),
+        Err(error) if error.code().and_then(Code::parse) == Some(Code::NotFound) => Ok(None),
+        Err(error) => Err(describe_error(error)),
+    }
+}
+
 fn describe_error(error: ClientError) -> String {
     match error {
         ClientError::Unavailable { last, problem, .. } => translations::unavailable(last, problem.as_deref()),
@@ -247,38 +338,6 @@ fn describe_error(error: ClientError) -> String {
 fn host_of(address: &str) -> &str {
     let host = address.split('/').next().unwrap_or(address);
     host.rsplit_once(':').map_or(host, |(host, _)| host).trim_matches(['[', ']'])
-}
-
-fn node_report(reported: &Cluster) -> NodeReport {
-    let own = reported.own();
-    let levels = own.and_then(|own| own.levels);
-    NodeReport {
-        node: NodeId(reported.node),
-        cluster: reported.cluster.clone(),
-        run: reported.run.clone(),
-        release: own.and_then(|own| own.release.clone()).unwrap_or_default(),
-        levels: levels
-            .map_or(Levels::KNOWN, |levels| Levels { oldest: levels.oldest, newest: levels.newest }),
-        level: reported.level,
-        term: reported.term,
-        leader: reported.leader.map(NodeId),
-        applied: reported.index,
-        committed: reported.committed,
-        draining: own.is_some_and(|own| own.draining),
-        not_ready: translations::not_ready(reported),
-        log_key_damaged: reported.log_key_damaged,
-        disk: own.map_or(DiskState::Plenty, |own| own.disk),
-        certificates: reported
-            .certificates
-            .iter()
-            .map(|life| Certificate { name: life.name.clone(), sha256: life.sha256.clone(), days: life.days })
-            .collect(),
-        members: reported
-            .nodes
-            .iter()
-            .map(|member| Peer { node: NodeId(member.id), role: member.role, reachable: member.reachable })
-            .collect(),
-    }
 }
 
 #[cfg(test)]

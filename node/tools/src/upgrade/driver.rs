@@ -5,11 +5,12 @@
 
 use std::time::Duration;
 
-use cluster::LAG_ENTRIES_MAX;
+use api_contract::conditions::{self, Condition, Gate};
+use node_setup::messages::language;
 use tally::ids::NodeId;
 use tokio::time::{self, Instant};
 
-use super::check::{Concern, blockers, lag};
+use super::check::{blockers, gated, of_member};
 use super::plan::Rollout;
 use super::survey::{NodeReport, Survey};
 
@@ -29,6 +30,8 @@ pub trait Fleet: Send {
         node: NodeId,
         release: Option<&str>,
     ) -> impl Future<Output = Result<(), String>> + Send;
+    /// Makes a node try the cluster's bucket, if there is one. An idle node would not notice a key that cannot write.
+    fn check_bucket(&mut self, node: NodeId) -> impl Future<Output = Result<(), String>> + Send;
     /// Saves the rollout state durably.
     fn save(&mut self, rollout: &Rollout) -> Result<(), String>;
     fn notify(
@@ -44,7 +47,7 @@ pub enum Event<'a> {
     /// Checking whether the cluster can do without this node.
     Checking(NodeId),
     /// Waiting for the listed problems to clear, because they block the rollout.
-    Holding(NodeId, &'a [Concern]),
+    Holding(NodeId, &'a [Condition]),
     Draining(NodeId),
     /// Waiting for load balancers to notice the drain.
     Settling(NodeId),
@@ -78,7 +81,7 @@ pub enum RolloutOutcome {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum RolloutError {
     /// The cluster is not healthy enough to stop this node. The list gives the reasons.
-    Unhealthy(NodeId, Vec<Concern>),
+    Unhealthy(NodeId, Vec<Condition>),
     NoResponse,
     /// The next node does not answer, although this rollout has not touched it.
     Silent(NodeId, String),
@@ -91,6 +94,8 @@ pub enum RolloutError {
     Release(NodeId, String),
     /// The node did not reach the rollout's goal in time. The string describes the node's last observed state.
     NotRecovered(NodeId, String),
+    /// The node serves again, but has this condition after its restart.
+    Faulty(NodeId, Box<Condition>),
     /// Ending the node's drain failed, so the node may still be drained.
     StillDrained(NodeId, String),
     Save(String),
@@ -189,6 +194,11 @@ impl<F: Fleet> Turn<'_, F> {
         let node = self.node;
         let report = survey.report_of(node);
         if report.is_none() && !self.rollout.before.contains_key(&node) {
+            // A fenced node is silent too, but must not be started.
+            let closed = gated(survey, node, Gate::Closed);
+            if !closed.is_empty() {
+                return Err(RolloutError::Unhealthy(node, closed));
+            }
             let why = survey.node(node).and_then(|answer| answer.as_ref().err().cloned());
             return Err(RolloutError::Silent(node, why.unwrap_or_default()));
         }
@@ -207,6 +217,9 @@ impl<F: Fleet> Turn<'_, F> {
             }
         }
         self.wait_until_done().await?;
+        if self.rollout.restarts() {
+            self.verify().await?;
+        }
         self.rollout.finish(node);
         self.save()?;
         self.notify(Event::Done(node)).await;
@@ -257,16 +270,16 @@ impl<F: Fleet> Turn<'_, F> {
         self.notify(Event::Checking(node)).await;
         let mut reported = Vec::new();
         loop {
-            let concerns = blockers(self.rollout, &self.fleet.survey().await, node);
-            if concerns.is_empty() {
+            let blocking = blockers(self.rollout, &self.fleet.survey().await, node);
+            if blocking.is_empty() {
                 return Ok(());
             }
             if Instant::now() >= deadline {
-                return Err(RolloutError::Unhealthy(node, concerns));
+                return Err(RolloutError::Unhealthy(node, blocking));
             }
-            if concerns != reported {
-                self.notify(Event::Holding(node, &concerns)).await;
-                reported = concerns;
+            if blocking != reported {
+                self.notify(Event::Holding(node, &blocking)).await;
+                reported = blocking;
             }
             time::sleep(self.pace.poll_interval).await;
         }
@@ -281,8 +294,8 @@ impl<F: Fleet> Turn<'_, F> {
         self.notify(Event::Settling(node)).await;
         time::sleep(self.pace.settle).await;
         // Check health again: if another node failed during the wait, the cluster needs the drained node.
-        let concerns = blockers(self.rollout, &self.fleet.survey().await, node);
-        if concerns.is_empty() { Ok(()) } else { Err(RolloutError::Unhealthy(node, concerns)) }
+        let blocking = blockers(self.rollout, &self.fleet.survey().await, node);
+        if blocking.is_empty() { Ok(()) } else { Err(RolloutError::Unhealthy(node, blocking)) }
     }
 
     async fn resume(&mut self) -> Result<(), RolloutError> {
@@ -326,6 +339,24 @@ impl<F: Fleet> Turn<'_, F> {
         }
     }
 
+    /// Fails if the restarted node has a condition that readiness does not cover, such as a wrong key for the bucket.
+    async fn verify(&mut self) -> Result<(), RolloutError> {
+        let node = self.node;
+        let refusal = self.fleet.check_bucket(node).await.err();
+        let survey = poll(self.fleet, node).await;
+        if let Some(Err(why)) = survey.node(node) {
+            return Err(RolloutError::NotRecovered(node, why.clone()));
+        }
+        let refusal = refusal.map(|cause| conditions::bucket(node.0).because(&cause));
+        let Some(found) = gated(&survey, node, Gate::Restarted).into_iter().chain(refusal).next() else {
+            return Ok(());
+        };
+        // The next run must restart this node again, so that it reads the corrected settings.
+        self.rollout.restarting = false;
+        self.save()?;
+        Err(RolloutError::Faulty(node, Box::new(found)))
+    }
+
     /// Returns why a responding node is not done yet, or `None` if it is done.
     async fn pending_reason(
         &mut self,
@@ -354,10 +385,7 @@ impl<F: Fleet> Turn<'_, F> {
         if report.draining && self.resume().await.is_err() {
             return Ok(Some("it is drained".to_owned()));
         }
-        let entries = lag(survey, report);
-        if entries > LAG_ENTRIES_MAX {
-            return Ok(Some(format!("{entries} entries behind")));
-        }
-        Ok(report.not_ready.first().cloned())
+        let outage = of_member(survey, report.node).into_iter().find(Condition::is_outage);
+        Ok(outage.map(|outage| outage.text(language())))
     }
 }

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api_contract::conditions::Kind;
 use api_contract::dto::roles::NodeRole;
 use serde::{Deserialize, Serialize};
 use tally::Levels;
@@ -43,13 +44,9 @@ impl NodeBaseline {
             run: report.run.clone(),
             release: report.release.clone(),
             levels: report.levels,
-            certificates: certificates(report),
+            certificates: report.certificates.clone(),
         }
     }
-}
-
-fn certificates(report: &NodeReport) -> Vec<String> {
-    report.certificates.iter().map(|certificate| certificate.sha256.clone()).collect()
 }
 
 /// The saved state of a rollout.
@@ -120,8 +117,7 @@ impl Rollout {
     /// Whether this rollout replaces an expired certificate. If so, health problems do not block the rollout, because
     /// the expiry may keep members from reaching each other. Such a rollout drains no node.
     pub fn replaces_expired(&self, survey: &Survey) -> bool {
-        let ended = |report: &NodeReport| report.certificates.iter().any(|certificate| certificate.days < 0);
-        self.goal == Goal::Certificates && survey.reports().any(ended)
+        self.goal == Goal::Certificates && survey.reports().any(|report| report.has(Kind::CertificateExpired))
     }
 
     /// The feature levels that `release` supports. They are known only if a node ran that release before the rollout
@@ -146,7 +142,7 @@ impl Rollout {
                 let asked = self.restarting && self.current == Some(report.node);
                 asked && before.is_some_and(|before| before.run != report.run)
             }
-            Goal::Certificates => before.is_some_and(|before| before.certificates != certificates(report)),
+            Goal::Certificates => before.is_some_and(|before| before.certificates != report.certificates),
         }
     }
 
@@ -157,7 +153,7 @@ impl Rollout {
         let place = |node: NodeId, role: NodeRole| match role {
             _ if self.goal == Goal::Back && survey.is_down(node) => 0_u8,
             _ if self.goal == Goal::Back
-                && survey.report_of(node).is_some_and(|report| !report.not_ready.is_empty()) =>
+                && survey.report_of(node).is_some_and(|report| report.has(Kind::NotReady)) =>
             {
                 1
             }

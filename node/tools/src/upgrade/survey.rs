@@ -4,7 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use api_contract::dto::roles::{DiskState, NodeRole};
+use api_contract::conditions::{self, Condition, Kind};
+use api_contract::dto::cluster::{Cluster, Member};
+use api_contract::dto::roles::NodeRole;
 use tally::Levels;
 use tally::ids::NodeId;
 
@@ -24,22 +26,57 @@ pub struct NodeReport {
     pub applied: u64,
     pub committed: u64,
     pub draining: bool,
-    /// Reasons why the node is not ready, one line each.
-    pub not_ready: Vec<String>,
-    pub log_key_damaged: bool,
-    pub disk: DiskState,
-    pub certificates: Vec<Certificate>,
+    /// All conditions that the node knows of, also those of its peers.
+    pub conditions: Vec<Condition>,
+    /// Fingerprints of its certificates.
+    pub certificates: Vec<String>,
     /// Its view of the membership, including itself.
     pub members: Vec<Peer>,
 }
 
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Certificate {
-    /// `authority`, `peer` or `server`.
-    pub name: String,
-    pub sha256: String,
-    /// Whole days until the certificate expires. Negative after expiry.
-    pub days: i64,
+impl NodeReport {
+    pub fn of(status: &Cluster) -> Self {
+        let own = status.own();
+        let levels = own.and_then(|own| own.levels);
+        let peer = |one: &Member| Peer { node: NodeId(one.id), role: one.role, reachable: one.reachable };
+        Self {
+            node: NodeId(status.node),
+            cluster: status.cluster.clone(),
+            run: status.run.clone(),
+            release: own.and_then(|own| own.release.clone()).unwrap_or_default(),
+            levels: levels
+                .map_or(Levels::KNOWN, |levels| Levels { oldest: levels.oldest, newest: levels.newest }),
+            level: status.level,
+            term: status.term,
+            leader: status.leader.map(NodeId),
+            applied: status.index,
+            committed: status.committed,
+            draining: own.is_some_and(|own| own.draining),
+            conditions: conditions::of(status),
+            certificates: status.certificates.iter().map(|life| life.sha256.clone()).collect(),
+            members: status.nodes.iter().map(peer).collect(),
+        }
+    }
+
+    /// Whether the node itself has a condition of this kind.
+    pub fn has(&self, kind: Kind) -> bool {
+        self.conditions.iter().any(|one| one.kind == kind && one.node == Some(self.node.0))
+    }
+}
+
+/// `status`, corrected by all `answers`: a node may lag, and hears about its peers only every two seconds.
+fn updated(status: &Cluster, answers: &[Cluster]) -> Cluster {
+    let mut status = status.clone();
+    for other in answers {
+        status.committed = status.committed.max(other.committed);
+        status.level = status.level.max(other.level);
+        let known = status.nodes.iter_mut().find(|member| member.id == other.node);
+        if let Some((known, own)) = known.zip(other.own()) {
+            known.release.clone_from(&own.release);
+            known.disk = own.disk;
+        }
+    }
+    status
 }
 
 /// A member as listed by another member.
@@ -61,11 +98,9 @@ impl Survey {
     /// Builds a survey from the nodes' answers. The member list comes from the answer with the highest applied index. A
     /// member that did not answer gets its error from `silent`. If `silent` has no entry for that member, the error is
     /// `unknown_address_error`.
-    pub fn new(
-        answers: Vec<NodeReport>,
-        silent: &BTreeMap<NodeId, String>,
-        unknown_address_error: &str,
-    ) -> Self {
+    pub fn new(answers: &[Cluster], silent: &BTreeMap<NodeId, String>, unknown_address_error: &str) -> Self {
+        let answers: Vec<_> =
+            answers.iter().map(|status| NodeReport::of(&updated(status, answers))).collect();
         let newest = answers.iter().max_by_key(|report| (report.applied, report.node));
         let members = newest.map(|report| report.members.clone()).unwrap_or_default();
         let mut answered: BTreeMap<NodeId, NodeReport> =
@@ -75,6 +110,15 @@ impl Survey {
             (peer.node, (peer.role, answered.remove(&peer.node).ok_or_else(why)))
         });
         Self { nodes: nodes.collect() }
+    }
+
+    /// Drops the conditions that have one of these codes.
+    #[must_use]
+    pub fn ignoring(mut self, codes: &[String]) -> Self {
+        for report in self.nodes.values_mut().filter_map(|(_, answer)| answer.as_mut().ok()) {
+            report.conditions.retain(|one| codes.iter().all(|code| code != one.code()));
+        }
+        self
     }
 
     /// Whether no member answered.

@@ -1,12 +1,11 @@
 //! A card for each member, and the steps of a rollout.
 
+use api_contract::conditions::{Kind, Severity, has_majority, lag};
 use api_contract::dto::cluster::Member;
 use api_contract::dto::roles::{DiskState, NodeRole};
 
-use super::alarms::LAG_ENTRIES_MAX;
 use super::locale::say;
 use super::situation::{Situation, Tone};
-use super::standing::lag;
 
 pub(super) const UNKNOWN: &str = "\u{2013}";
 
@@ -33,8 +32,7 @@ pub(super) struct Progress {
 pub(super) fn card(member: &Member, situation: &Situation) -> Card {
     let Situation { locale, cluster, .. } = situation;
     let (tone, state) = state(member, situation);
-    let is_leader =
-        cluster.leader == Some(member.id) && member.reachable && api_contract::advice::has_majority(cluster);
+    let is_leader = cluster.leader == Some(member.id) && member.reachable && has_majority(cluster);
     let disk = match member.disk {
         _ if !member.reachable => UNKNOWN,
         DiskState::Plenty => locale.pick("Cukup", "Enough space"),
@@ -68,21 +66,23 @@ pub(super) fn card(member: &Member, situation: &Situation) -> Card {
 
 fn state(
     member: &Member,
-    Situation { locale, now, cluster, memory, .. }: &Situation,
+    Situation { locale, now, conditions, memory, .. }: &Situation,
 ) -> (Tone, &'static str) {
-    let (tone, indonesian, english) = match (memory.is_planned(member.id, *now), member.reachable) {
-        (true, false) => (Tone::Planned, "Dinyalakan ulang, terencana", "Planned restart"),
-        (true, true) => (Tone::Planned, "Sedang diganti", "In the rollout"),
-        (false, false) => (Tone::Bad, "Tidak terjangkau", "Unreachable"),
-        _ if cluster.equality.differing.contains(&member.id) => (Tone::Bad, "Data berbeda", "State differs"),
-        _ if member.disk > DiskState::NoUploads => (Tone::Bad, "Kurang tempat", "Short of space"),
-        _ if member.draining => (Tone::Warning, "Diistirahatkan", "Drained"),
-        _ if member.id == cluster.node && !cluster.not_ready.is_empty() => {
-            (Tone::Bad, "Belum siap", "Not ready")
-        }
-        _ if lag(member, cluster) > Some(LAG_ENTRIES_MAX) => (Tone::Warning, "Tertinggal", "Behind"),
-        _ if member.disk > DiskState::Plenty => (Tone::Warning, "Kurang tempat", "Short of space"),
-        _ => (Tone::Good, "Berjalan", "Running"),
+    let worst =
+        conditions.iter().find(|one| one.node == Some(member.id) && one.severity() != Severity::Notice);
+    let tone = worst.map_or(Tone::Good, |one| one.severity().into());
+    let is_planned = memory.is_planned(member.id, *now);
+    let (tone, indonesian, english) = match worst.map(|one| one.kind) {
+        _ if is_planned && member.reachable => (Tone::Planned, "Sedang diganti", "In the rollout"),
+        _ if is_planned => (Tone::Planned, "Dinyalakan ulang, terencana", "Planned restart"),
+        _ if !member.reachable => (tone, "Tidak terjangkau", "Unreachable"),
+        Some(Kind::StateDiffers) => (tone, "Data berbeda", "State differs"),
+        Some(Kind::DiskFull | Kind::DiskLow) => (tone, "Kurang tempat", "Short of space"),
+        _ if member.draining => (tone, "Diistirahatkan", "Drained"),
+        Some(Kind::NotReady) => (tone, "Belum siap", "Not ready"),
+        Some(Kind::Behind) => (tone, "Tertinggal", "Behind"),
+        Some(_) => (tone, "Perlu diperiksa", "Needs attention"),
+        None => (tone, "Berjalan", "Running"),
     };
     (tone, locale.pick(indonesian, english))
 }

@@ -4,12 +4,13 @@
 
 use std::collections::VecDeque;
 
+use api_contract::conditions::lag;
 use api_contract::dto::cluster::Cluster;
 use api_contract::dto::rollout::Rollout;
 use parking_lot::Mutex;
 use tally::ids::LogTime;
 
-use super::standing::{Standing, lag};
+use super::standing::Standing;
 use crate::web::datetime::elapsed_ms;
 
 /// `SAMPLE_MS` is the interval between samples, and `WINDOW_MS` is the time span of the charts. Both are in

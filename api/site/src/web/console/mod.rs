@@ -69,7 +69,8 @@ struct Console {
 pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
     let ConsoleInput { languages, now, cluster, summary, freshness, history, listeners, .. } = input;
     let locale = Locale::from_accept_language(languages);
-    let situation = Situation { locale, now, cluster, summary, memory: history.memory() };
+    let conditions = api_contract::conditions::of(&cluster);
+    let situation = Situation { locale, now, cluster, conditions, summary, memory: history.memory() };
     let Situation { cluster, memory, .. } = &situation;
     let listener = |(name, of): (&'static str, Counts)| {
         let counts = [of.open, of.requests, of.shed, of.handshakes_failed, of.requests_late];

@@ -1,5 +1,6 @@
 //! The input data that all sections of the console page are rendered from.
 
+use api_contract::conditions::{Condition, Severity};
 use api_contract::dto::cluster::Cluster;
 use api_reads::ports::NodeSummary;
 use tally::ids::LogTime;
@@ -12,6 +13,8 @@ pub(super) struct Situation {
     pub(super) locale: Locale,
     pub(super) now: LogTime,
     pub(super) cluster: Cluster,
+    /// The most severe first.
+    pub(super) conditions: Vec<Condition>,
     pub(super) summary: NodeSummary,
     pub(super) memory: Memory,
 }
@@ -23,6 +26,16 @@ pub(super) enum Tone {
     Warning,
     Planned,
     Good,
+}
+
+impl From<Severity> for Tone {
+    fn from(severity: Severity) -> Self {
+        match severity {
+            Severity::Fault => Self::Bad,
+            Severity::Warning => Self::Warning,
+            Severity::Notice => Self::Planned,
+        }
+    }
 }
 
 impl Tone {

@@ -1,9 +1,10 @@
-//! Uses one node's status to work out whether the cluster accepts forms, and how far each member lags.
+//! Uses one node's status to work out whether the cluster accepts forms.
 //!
 //! Invariant: the cluster counts as accepting forms only if this node recently heard from a leader that has a majority.
 
+use api_contract::conditions;
 use api_contract::dto::cluster::{Cluster, Member};
-use api_contract::dto::roles::{DiskState, NodeRole};
+use api_contract::dto::roles::NodeRole;
 
 /// The leader counts as lost after this many milliseconds without contact.
 const LEADER_AGE_MS_MAX: i64 = 3_000;
@@ -30,22 +31,21 @@ impl Standing {
         let count =
             |is: &dyn Fn(&Member) -> bool| voters().filter(|member| member.reachable && is(member)).count();
         let (reached, majority) = (count(&|_| true), voters().count() / 2 + 1);
-        let has_space = |member: &Member| member.disk < DiskState::Scarce;
         if reached < majority {
             Self::NoMajority { reached, voters: voters().count() }
         } else if cluster.leader.is_none() || !(0..=LEADER_AGE_MS_MAX).contains(&leader_age_ms) {
             Self::NoLeader
-        } else if voters().filter(|member| has_space(member)).count() < majority
-            || count(&|member| member.disk < DiskState::Critical) < majority
-        {
+        } else if conditions::disks_refuse_forms(cluster) {
             Self::DisksFull
         } else {
-            let is_failing = cluster.not_ready.iter().any(|line| !line.starts_with("draining:"));
-            let sound = count(&|member| {
-                let is_in_doubt = cluster.equality.differing.contains(&member.id)
-                    || is_failing && member.id == cluster.node;
-                has_space(member) && !is_in_doubt
-            });
+            let stopping = conditions::of(cluster).into_iter().filter(conditions::Condition::stops);
+            // A drained node still votes.
+            let is_drain = |one: &conditions::Condition| {
+                one.cause.as_ref().is_some_and(|line| line.starts_with("draining:"))
+            };
+            let unsound: Vec<u64> =
+                stopping.filter(|one| !is_drain(one)).filter_map(|one| one.node).collect();
+            let sound = count(&|member| !unsound.contains(&member.id));
             Self::Accepting { spare: sound.saturating_sub(majority) }
         }
     }
@@ -55,19 +55,9 @@ impl Standing {
     }
 }
 
-/// Returns how many log entries a reachable member is behind. Another member's index is compared with the index that
-/// the leader reported, because a follower receives these two together, every two seconds. Comparing with this node's
-/// own index would overstate the lag, because that index is more recent.
-pub(super) fn lag(member: &Member, cluster: &Cluster) -> Option<u64> {
-    if member.id == cluster.node {
-        return Some(cluster.committed.saturating_sub(cluster.index));
-    }
-    let leader = cluster.nodes.iter().find(|one| Some(one.id) == cluster.leader && one.reachable)?;
-    Some(leader.index?.saturating_sub(member.index.filter(|_| member.reachable)?))
-}
-
 #[cfg(test)]
 mod tests {
+    use api_contract::dto::roles::DiskState;
     use api_reads::fixture::cluster_status;
 
     use super::*;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use api_contract::advice;
+use api_contract::conditions;
 use comfy_table::{Table, presets};
 use node_client::client::CallError;
 use node_client::operator::{Operator, block_on};
@@ -37,7 +37,7 @@ pub(super) fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
             ]);
         }
         let advice = cluster.nodes.iter().filter(|member| !member.reachable);
-        let advice = advice.map(|member| advice::unreachable(member, &cluster).text(language()));
+        let advice = advice.map(|member| conditions::unreachable(member, &cluster).text(language()));
         std::iter::once(table.to_string()).chain(advice).collect::<Vec<_>>().join("\n")
     });
     Ok(())

@@ -1,10 +1,11 @@
 //! Failures during a rollout: other nodes stay untouched, usable nodes are resumed, and both retry and rollback work.
 
-use api_contract::dto::roles::DiskState;
+use api_contract::conditions::{self, Kind};
+use api_contract::dto::roles::{DiskState, NodeRole};
 use tally::ids::NodeId;
 
 use super::super::*;
-use super::fleet::{NEW, OLD, SimulatedFleet, Start, attempt, levels, to_new};
+use super::fleet::{Key, NEW, OLD, SimulatedFleet, Start, attempt, levels, to_new};
 
 #[tokio::test(start_paused = true)]
 async fn rollout_restarts_no_node_while_a_voter_is_down() {
@@ -12,7 +13,7 @@ async fn rollout_restarts_no_node_while_a_voter_is_down() {
     fleet.nodes.get_mut(&3).unwrap().up = false;
     let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
     assert!(matches!(&error, RolloutError::Unhealthy(NodeId(4), why)
-        if why.iter().any(|concern| matches!(concern, Concern::Silent { node: NodeId(3), .. }))));
+        if why.iter().any(|one| (one.kind, one.node) == (Kind::Silent, Some(3)))));
     assert!(fleet.restarted.is_empty());
     assert!(fleet.nodes.values().all(|node| !node.draining));
     fleet.nodes.get_mut(&3).unwrap().up = true;
@@ -25,7 +26,7 @@ async fn rollout_undrains_node_when_another_node_crashes() {
     fleet.dies = Some(3);
     let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
     assert!(matches!(&error, RolloutError::Unhealthy(NodeId(2), why)
-        if why.iter().any(|concern| matches!(concern, Concern::Silent { node: NodeId(3), .. }))));
+        if why.iter().any(|one| (one.kind, one.node) == (Kind::Silent, Some(3)))));
     assert!(fleet.restarted.is_empty() && fleet.nodes.values().all(|node| !node.draining));
     // If the rollout cannot end the node's drain, the error reports that the node is still drained.
     fleet.change(3, |node| node.up = true);
@@ -90,7 +91,7 @@ async fn node_with_full_disk_is_not_restarted() {
     let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
     assert_eq!(
         error,
-        RolloutError::Unhealthy(NodeId(2), vec![Concern::Disk { node: NodeId(2), disk: DiskState::Scarce }])
+        RolloutError::Unhealthy(NodeId(2), vec![conditions::disk_full(2).on(2, NodeRole::Voter)])
     );
     assert!(fleet.restarted.is_empty());
     fleet.change(2, |node| node.disk = DiskState::NoUploads);
@@ -150,7 +151,7 @@ async fn rollback_works_after_any_failed_start() {
 fn rollback_is_refused_after_feature_level_is_raised() {
     let fleet = SimulatedFleet::new(3, 0);
     let mut rollout = to_new();
-    rollout.begin(NodeId(1), Some(&fleet.node_report(1, fleet.nodes.get(&1).unwrap())));
+    rollout.begin(NodeId(1), Some(&NodeReport::of(&fleet.status(1, &fleet.nodes[&1]))));
     assert!(rollout.back(1).is_ok());
     assert_eq!(rollout.back(2), Err((2, OLD.to_owned())));
     // Asking for a rollback during a rollback continues it: finished nodes stay finished.
@@ -170,9 +171,42 @@ async fn certificate_rollout_succeeds_despite_expired_certificates() {
     fleet.saved = Some(Rollout::new("c".into(), Goal::Settings));
     let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
     assert!(matches!(&error, RolloutError::Unhealthy(NodeId(1), why)
-        if why.iter().any(|concern| matches!(concern, Concern::Certificate { node: NodeId(3), .. }))));
+        if why.iter().any(|one| (one.kind, one.node) == (Kind::CertificateExpired, Some(3)))));
     fleet.saved = Some(Rollout::new("c".into(), Goal::Certificates));
     fleet.renews = true;
     assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));
     assert!(fleet.nodes.values().all(|node| node.certificate == 2) && fleet.restarted.is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn rollout_halts_at_first_node_whose_bucket_fails_and_restarts_it_after_the_fix() {
+    for key in [Key::Wrong, Key::ReadOnly] {
+        let mut fleet = SimulatedFleet::new(3, 0);
+        fleet.saved = Some(Rollout::new("c".into(), Goal::Settings));
+        fleet.new_key = Some(key);
+        let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
+        assert!(
+            matches!(&error, RolloutError::Faulty(NodeId(2), why) if why.kind == Kind::Bucket),
+            "{error:?}"
+        );
+        assert_eq!(fleet.restarted, [2]);
+        fleet.new_key = Some(Key::Right);
+        assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));
+        assert_eq!(fleet.restarted, [2, 2, 3, 1]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn rollout_does_not_start_a_fenced_node() {
+    let mut fleet = SimulatedFleet::new(3, 0);
+    fleet.starts.insert(2, Start::Crashes);
+    attempt(&mut fleet, None).await.unwrap().unwrap_err();
+    fleet.fenced = Some(2);
+    let fenced = RolloutError::Unhealthy(NodeId(2), vec![conditions::fenced(2, 10).on(2, NodeRole::Voter)]);
+    // Neither the interrupted rollout nor a new one.
+    for saved in [fleet.saved.clone(), None] {
+        fleet.saved = saved;
+        assert_eq!(attempt(&mut fleet, None).await, Some(Err(fenced.clone())));
+    }
+    assert_eq!(fleet.restarted, [2]);
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use api_contract::dto::cluster::{CertificateLife, Cluster, Equality, KnownLevels, Member, Signals};
 use api_contract::dto::roles::{DiskState, NodeRole};
 use tally::Levels;
 use tally::ids::NodeId;
@@ -35,6 +36,16 @@ pub(super) enum Start {
     Unaware,
 }
 
+/// A node's key for the bucket.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Key {
+    Right,
+    /// The node notices by itself.
+    Wrong,
+    /// Only a write fails.
+    ReadOnly,
+}
+
 #[derive(Clone, Debug)]
 pub(super) struct Model {
     pub(super) role: NodeRole,
@@ -46,6 +57,7 @@ pub(super) struct Model {
     pub(super) certificate: u32,
     pub(super) certificate_days: i64,
     pub(super) disk: DiskState,
+    pub(super) bucket: Key,
 }
 
 pub(super) fn levels(release: &str) -> Levels {
@@ -69,8 +81,11 @@ pub(super) struct SimulatedFleet {
     pub(super) renews: bool,
     /// A node that crashes as soon as the rollout drains another node.
     pub(super) dies: Option<u64>,
+    pub(super) fenced: Option<u64>,
     /// Nodes that have crashed by themselves.
     pub(super) crashed: Vec<u64>,
+    /// The key that a node reads at its next start; `None` keeps its key.
+    pub(super) new_key: Option<Key>,
     pub(super) resume_fails: bool,
     /// Number of saves that succeed before the disk is full.
     pub(super) saves_left: u32,
@@ -94,6 +109,7 @@ impl SimulatedFleet {
             certificate: 1,
             certificate_days: 100,
             disk: DiskState::Plenty,
+            bucket: Key::Right,
         };
         let voting = (1..=voters).map(|id| (id, model(NodeRole::Voter)));
         let reading = (1..=edges).map(|edge| (voters + edge, model(NodeRole::Edge)));
@@ -143,6 +159,7 @@ impl SimulatedFleet {
         model.up = start != Start::Crashes || returns;
         model.ready = start != Start::NeverReady || returns;
         model.draining = false;
+        model.bucket = self.new_key.unwrap_or(model.bucket);
         self.unaware = (start == Start::Unaware).then_some(id);
         model.runs += 1;
         if start != Start::SameRelease {
@@ -152,34 +169,49 @@ impl SimulatedFleet {
         model.up &= levels(&model.release).has(level);
     }
 
-    pub(super) fn node_report(&self, id: u64, node: &Model) -> NodeReport {
-        let members = self.nodes.iter().map(|(id, node)| Peer {
-            node: NodeId(*id),
+    pub(super) fn status(&self, id: u64, node: &Model) -> Cluster {
+        let member = |(id, node): (&u64, &Model)| Member {
+            id: *id,
+            incarnation: String::new(),
             role: node.role,
             reachable: node.up,
-        });
-        let ready = node.ready && !node.draining && self.hear_each_other();
-        NodeReport {
-            node: NodeId(id),
-            cluster: "c".into(),
-            run: format!("{id}-{}", node.runs),
-            release: node.release.clone(),
-            levels: levels(&node.release),
-            level: self.level,
-            term: 3,
-            leader: (self.leader > 0 && self.hear_each_other()).then_some(NodeId(self.leader)),
-            applied: 10,
-            committed: 10,
+            index: Some(10),
+            lag: Some(0),
+            release: Some(node.release.clone()),
+            levels: Some(KnownLevels { oldest: 1, newest: levels(&node.release).newest }),
             draining: node.draining,
-            not_ready: (!ready).then(|| "not ready".to_owned()).into_iter().collect(),
-            log_key_damaged: false,
             disk: node.disk,
-            certificates: vec![Certificate {
+            lost_index: self.fenced.filter(|fenced| fenced == id).map(|_| 10),
+            peer_address: String::new(),
+            officer_url: String::new(),
+            public_url: String::new(),
+        };
+        let ready = node.ready && !node.draining && self.hear_each_other();
+        let bucket_failure = (node.bucket == Key::Wrong).then(|| "wrong key".to_owned());
+        Cluster {
+            cluster: "c".into(),
+            name: String::new(),
+            epoch: 1,
+            level: self.level,
+            node: id,
+            run: format!("{id}-{}", node.runs),
+            not_ready: (!ready).then(|| "not ready".to_owned()).into_iter().collect(),
+            not_ready_causes: Vec::new(),
+            rollout: None,
+            term: 3,
+            leader: (self.leader > 0 && self.hear_each_other()).then_some(self.leader),
+            nodes: self.nodes.iter().map(member).collect(),
+            index: 10,
+            last_index: 10,
+            committed: 10,
+            certificates: vec![CertificateLife {
                 name: "peer".into(),
                 sha256: format!("{id} {}", node.certificate),
                 days: node.certificate_days,
             }],
-            members: members.collect(),
+            equality: Equality::default(),
+            log_key_damaged: false,
+            signals: Some(Signals { bucket_failure, ..Signals::default() }),
         }
     }
 }
@@ -190,14 +222,15 @@ impl Fleet for SimulatedFleet {
         self.elect();
         let (lost_reply, unaware) = (self.lost_reply.take(), self.unaware.take());
         let up = self.nodes.iter().filter(|(id, node)| node.up && lost_reply != Some(**id));
-        let mut answers: Vec<NodeReport> = up.map(|(id, node)| self.node_report(*id, node)).collect();
-        for report in answers.iter_mut().filter(|report| unaware == Some(report.node.0)) {
-            report.release.clear();
+        let mut answers: Vec<Cluster> = up.map(|(id, node)| self.status(*id, node)).collect();
+        let members = answers.iter_mut().flat_map(|status| &mut status.nodes);
+        for member in members.filter(|member| unaware == Some(member.id)) {
+            member.release = None;
         }
         if let Some((id, release)) = self.late.take() {
             self.start(id, release.as_deref(), Start::Late);
         }
-        Survey::new(answers, &BTreeMap::new(), "silent")
+        Survey::new(&answers, &BTreeMap::new(), "silent")
     }
 
     async fn drain(&mut self, node: NodeId) -> Result<(), String> {
@@ -246,6 +279,11 @@ impl Fleet for SimulatedFleet {
         self.start(node.0, release, start);
         self.step().await;
         Ok(())
+    }
+
+    async fn check_bucket(&mut self, node: NodeId) -> Result<(), String> {
+        self.step().await;
+        if self.nodes[&node.0].bucket == Key::ReadOnly { Err("access denied".into()) } else { Ok(()) }
     }
 
     fn save(&mut self, rollout: &Rollout) -> Result<(), String> {

@@ -7,6 +7,7 @@ mod retries;
 
 use std::collections::BTreeMap;
 
+use api_contract::conditions::{self, Condition, Kind};
 use proptest::prelude::*;
 use tally::ids::NodeId;
 
@@ -57,26 +58,28 @@ async fn rollout_restarts_nodes_for_settings_but_not_for_certificates() {
 #[test]
 fn safety_check_reports_the_risks_of_stopping_a_node() {
     let survey = |fleet: &mut SimulatedFleet| {
-        let up: Vec<_> = fleet.nodes.iter().filter(|(_, node)| node.up).collect();
-        Survey::new(
-            up.into_iter().map(|(id, node)| fleet.node_report(*id, node)).collect(),
-            &BTreeMap::new(),
-            "silent",
-        )
+        let up = fleet.nodes.iter().filter(|(_, node)| node.up);
+        let answers: Vec<_> = up.map(|(id, node)| fleet.status(*id, node)).collect();
+        Survey::new(&answers, &BTreeMap::new(), "silent")
     };
     let mut fleet = SimulatedFleet::new(3, 1);
-    assert!(concerns_without(&survey(&mut fleet), NodeId(1)).is_empty());
+    assert!(conditions_without(&survey(&mut fleet), NodeId(1)).is_empty());
     fleet.nodes.get_mut(&4).unwrap().up = false;
-    let found = concerns_without(&survey(&mut fleet), NodeId(1));
-    assert!(matches!(found.as_slice(), [Concern::Silent { node: NodeId(4), votes: false, .. }]));
-    assert!(!found.iter().any(Concern::stops));
+    let found = conditions_without(&survey(&mut fleet), NodeId(1));
+    assert!(matches!(found.as_slice(), [Condition { kind: Kind::Silent, node: Some(4), .. }]));
+    assert!(!found.iter().any(Condition::stops));
     fleet.nodes.get_mut(&2).unwrap().ready = false;
-    let found = concerns_without(&survey(&mut fleet), NodeId(3));
-    assert!(found.contains(&Concern::NoMajority { sound: 1, needed: 2 }), "{found:?}");
+    let found = conditions_without(&survey(&mut fleet), NodeId(3));
+    assert!(found.contains(&conditions::no_majority(1, 2)), "{found:?}");
     // Stopping the unhealthy node (2) is allowed, because the other voters are healthy.
-    assert!(!concerns_without(&survey(&mut fleet), NodeId(2)).iter().any(Concern::stops));
+    assert!(!conditions_without(&survey(&mut fleet), NodeId(2)).iter().any(Condition::stops));
+    fleet.change(2, |node| node.ready = true);
+    for id in [2, 3] {
+        fleet.change(id, |node| node.disk = api_contract::dto::roles::DiskState::NoUploads);
+    }
+    assert!(conditions_without(&survey(&mut fleet), NodeId(1)).contains(&conditions::no_successor()));
     fleet.leader = 0;
-    assert!(current_concerns(&survey(&mut fleet)).contains(&Concern::NoLeader));
+    assert!(current_conditions(&survey(&mut fleet)).contains(&conditions::no_leader()));
 }
 
 proptest! {
