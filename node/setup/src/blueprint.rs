@@ -220,7 +220,11 @@ impl Blueprint {
                 officer_url,
                 listeners.and_then(|model| model.officer.as_ref()),
             )),
-            peer: Peer { address: address(any, peer)?, advertised: format!("{shown}:{peer}") },
+            peer: Peer {
+                address: address(any, peer)?,
+                advertised: format!("{shown}:{peer}"),
+                overrides: String::new(),
+            },
             ops: Listener { address: address("127.0.0.1", ops)?, url: format!("http://127.0.0.1:{ops}") },
         };
         let tls = Tls {

@@ -139,8 +139,8 @@ pub fn addresses(node: u64, advertised: &str, members: &BTreeMap<u64, String>) -
     let listed = members.values().cloned().collect::<Vec<_>>().join(", ");
     if all_here && members.len() > 1 && !is_this_machine(advertised) {
         findings.faults.push(text!(
-            "semua anggota ada di mesin ini ({listed}), padahal simpul ini {advertised}; ulangi `rakit init` dengan satu --host per mesin, atau pindahkan anggota dengan `rakit node move`",
-            "all members are on this machine ({listed}), but this node is {advertised}; run `rakit init` again with one --host for each machine, or move the members with `rakit node move`"
+            "semua anggota ada di mesin ini ({listed}), padahal simpul ini {advertised}; ulangi `rakit init` dengan satu --host per mesin, atau pindahkan anggota dengan `rakit node move` (docs/operating/new-addresses.md)",
+            "all members are on this machine ({listed}), but this node is {advertised}; run `rakit init` again with one --host for each machine, or move the members with `rakit node move` (docs/operating/new-addresses.md)"
         ));
     } else if is_this_machine(advertised) && members.len() != 1 {
         findings.warnings.push(text!(
@@ -149,8 +149,8 @@ pub fn addresses(node: u64, advertised: &str, members: &BTreeMap<u64, String>) -
         ));
     } else if let Some(stored) = members.get(&node).filter(|stored| *stored != advertised) {
         findings.warnings.push(text!(
-            "klaster mencari simpul ini di {stored}; jalankan: rakit node move {node} --peer {advertised}",
-            "the cluster expects this node at {stored}; run: rakit node move {node} --peer {advertised}"
+            "klaster mencari simpul ini di {stored}; jalankan `rakit node move {node} --peer {advertised}`, atau tanpa pemimpin ikuti docs/operating/new-addresses.md",
+            "the cluster expects this node at {stored}; run `rakit node move {node} --peer {advertised}`, or without a leader follow docs/operating/new-addresses.md"
         ));
     }
     findings

@@ -1,6 +1,7 @@
 //! Tests the disaster drills in `docs/operating`: restoring from a backup, and recovering from one surviving node. The
 //! reported data loss must equal the real loss.
 
+mod addresses;
 mod backups;
 
 use std::fs;

@@ -6,7 +6,7 @@ use crate::text;
 
 /// Every settings key, in file order. A key's environment variable is `RAKIT_` followed by the key in upper case, with
 /// each `.` replaced by `_`.
-pub const KEYS: [&str; 58] = [
+pub const KEYS: [&str; 59] = [
     "node.name",
     "node.data",
     "listeners.public.address",
@@ -19,6 +19,7 @@ pub const KEYS: [&str; 58] = [
     "listeners.officer.proxy_protocol",
     "listeners.peer.address",
     "listeners.peer.advertised",
+    "listeners.peer.overrides",
     "listeners.ops.address",
     "listeners.ops.url",
     "tls.ca",

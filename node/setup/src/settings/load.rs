@@ -240,6 +240,12 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
     }
     let ops: &[&str] = if listeners.ops.address.ip().is_loopback() { &["http://"] } else { &["https://"] };
     check_url(name, "ops", &listeners.ops.url, ops)?;
+    if listeners.peer.overridden().is_none() {
+        return Err(Failure::usage(text!(
+            "{name}: listeners.peer.overrides harus seperti \"1=host:porta,2=host:porta\", setiap simpul sekali",
+            "{name}: listeners.peer.overrides must look like \"1=host:port,2=host:port\", with each node once"
+        )));
+    }
     let advertised = listeners.peer.advertised.as_str();
     let port = advertised.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
     if port.is_none_or(|port| port == 0) {

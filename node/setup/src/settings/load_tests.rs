@@ -70,6 +70,7 @@ fn every_setting_can_be_overridden() {
     // Build settings in which every optional key is set.
     let tls = "crl = 'crl.pem'\ncommon_url = 'https://a.example'\ncommon_certificate = 'a'\ncommon_key = 'b'";
     let content = WHOLE.replace("server_key = ", &format!("{tls}\nserver_key = "));
+    let content = content.replace("advertised = ", "overrides = '2=b:8082'\nadvertised = ");
     let limits = KEYS.iter().filter(|key| key.starts_with("limits.") && key.contains("_per_"));
     let limits: Vec<Override> = limits.map(|key| changed(key, "7")).collect();
     let content = format!(
@@ -89,6 +90,17 @@ fn every_setting_can_be_overridden() {
     found.sort();
     known.sort();
     assert_eq!(found, known);
+}
+
+#[test]
+fn peer_overrides_must_name_each_node_once_with_host_and_port() {
+    let with = |text| [changed("listeners.peer.overrides", text)];
+    let settings = parse(WHOLE, "rakit.toml", &with("1=a:8082, 12=[::1]:9")).expect("valid");
+    let expected = [(1, "a:8082".to_owned()), (12, "[::1]:9".to_owned())];
+    assert_eq!(settings.listeners.peer.overridden(), Some(expected.into()));
+    for text in ["a:8082", "1=a", "1=:8082", "1=a:0", "x=a:1", "1=a:1,1=b:1"] {
+        assert!(refusal(WHOLE, &with(text)).contains("listeners.peer.overrides must look like"), "{text}");
+    }
 }
 
 #[test]

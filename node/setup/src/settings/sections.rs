@@ -1,5 +1,6 @@
 //! The sections of the settings file, one type each.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
@@ -113,6 +114,26 @@ pub struct Peer {
     pub address: SocketAddr,
     /// The `host:port` at which other nodes reach this listener.
     pub advertised: String,
+    /// Comma-separated `ID=host:port`: where this node reaches other nodes, instead of their stored addresses. Omitted
+    /// from the file if empty, because earlier releases refuse this key.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub overrides: String,
+}
+
+impl Peer {
+    /// The addresses of `overrides` by node id. `None` if the text is malformed, or names a node twice.
+    pub fn overridden(&self) -> Option<BTreeMap<u64, String>> {
+        let mut addresses = BTreeMap::new();
+        for part in self.overrides.split(',').filter(|part| !part.trim().is_empty()) {
+            let (id, address) = part.split_once('=')?;
+            let (host, port) = address.trim().rsplit_once(':')?;
+            let is_valid = !host.is_empty() && port.parse::<std::num::NonZeroU16>().is_ok();
+            if !is_valid || addresses.insert(id.trim().parse().ok()?, address.trim().to_owned()).is_some() {
+                return None;
+            }
+        }
+        Some(addresses)
+    }
 }
 
 /// Certificates and keys, PEM. Relative to the settings file.

@@ -103,6 +103,12 @@ pub(super) fn move_to(
     let client = operator.any(CHANGE_MAX)?;
     block_on(async {
         let known = member(&client, id).await?;
+        if client.cluster().await.map_err(CallError::from)?.value.leader.is_none() {
+            output.note(&text!(
+                "menunggu pemimpin; jika alamat mayoritas simpul berubah, tidak akan ada: ikuti docs/operating/new-addresses.md",
+                "waiting for a leader; if a majority's addresses have changed, none will come: follow docs/operating/new-addresses.md"
+            ));
+        }
         let chosen = |wanted: &Option<String>, known: String| wanted.clone().unwrap_or(known);
         let member = MemberBody {
             id,
