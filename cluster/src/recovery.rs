@@ -30,7 +30,11 @@ pub struct RecoveryPlan {
     pub best: Option<usize>,
     /// Voters that did not survive.
     pub missing: BTreeSet<u64>,
-    /// Whether the survivors are a majority. If so, the operator should start them instead of recovering.
+    /// The survivors that can be started: they have no fault and no fence.
+    pub startable: BTreeSet<u64>,
+    /// Whether a survivor found that other nodes lost committed entries. Then no survivor may be started.
+    pub histories_differ: bool,
+    /// Whether the startable survivors are a majority. If so, the operator should start them instead.
     pub majority_lives: bool,
     /// Whether an acknowledged entry may be missing from every survivor.
     pub acknowledged_may_be_lost: bool,
@@ -80,9 +84,14 @@ pub fn first_membership(voters: &[Member]) -> Result<Bytes, String> {
 /// Plans a recovery. All `survivors` must be from the same cluster and epoch. The plan uses the membership stored on
 /// the usable survivor with the newest log.
 pub fn plan(survivors: &[SurvivorReport]) -> Result<RecoveryPlan, String> {
-    let usable = survivors.iter().enumerate().filter(|(_, one)| one.faults.is_empty() || one.state_only);
-    // Ties go to the first survivor: the operator lists the preferred one first.
-    let best = usable.rev().max_by_key(|(_, survivor)| survivor.last).map(|(position, _)| position);
+    let has_lost = |one: &SurvivorReport| one.fence.as_ref().is_some_and(|fence| fence.lost_entries);
+    let is_witness = |one: &SurvivorReport| one.fence.is_some() && !has_lost(one);
+    let is_usable = |one: &SurvivorReport| (one.faults.is_empty() || one.state_only) && !has_lost(one);
+    let usable = survivors.iter().enumerate().filter(|(_, one)| is_usable(one));
+    // A node that saw others lose entries comes first, because their logs can look newer than its own. Ties go to the
+    // first survivor: the operator lists the preferred one first.
+    let best = usable.rev().max_by_key(|(_, one)| (is_witness(one), one.last)).map(|(position, _)| position);
+    let histories_differ = survivors.iter().any(is_witness);
     let kept = best.and_then(|position| survivors.get(position));
     let known = match kept {
         Some(survivor) => KnownMembers::read(&survivor.membership)?,
@@ -90,24 +99,29 @@ pub fn plan(survivors: &[SurvivorReport]) -> Result<RecoveryPlan, String> {
     };
     let alive: BTreeSet<u64> = survivors
         .iter()
-        .filter(|survivor| survivor.faults.is_empty())
+        .filter(|survivor| survivor.faults.is_empty() && survivor.fence.is_none() && !histories_differ)
         .map(|survivor| survivor.identity.node)
         .collect();
     let present: BTreeSet<u64> = survivors.iter().map(|survivor| survivor.identity.node).collect();
     let voters = known.voters();
+    let is_kept = |one: &SurvivorReport| kept.is_some_and(|kept| kept.identity == one.identity);
+    let same_history = survivors.iter().filter(|one| !has_lost(one) && (!histories_differ || is_kept(one)));
     Ok(RecoveryPlan {
         best,
         missing: voters.difference(&present).copied().collect(),
         majority_lives: is_majority(&known.configurations, &alive),
         acknowledged_may_be_lost: known.may_have_acknowledged(&voters.difference(&alive).copied().collect()),
         kept: kept.map(|survivor| survivor.last).unwrap_or_default(),
-        committed: survivors.iter().map(|survivor| survivor.committed).max().unwrap_or_default(),
+        committed: same_history.map(|survivor| survivor.committed).max().unwrap_or_default(),
+        startable: alive,
+        histories_differ,
     })
 }
 
 #[cfg(test)]
 mod tests {
     use store::Identity;
+    use store::restore::Fence;
     use tally::ids::{LogTime, NodeId};
 
     use super::*;
@@ -133,6 +147,7 @@ mod tests {
             membership: first_membership(&all).unwrap(),
             faults: Vec::new(),
             state_only: false,
+            fence: None,
         }
     }
 
@@ -186,6 +201,28 @@ mod tests {
         let plan = plan(&[edge]).unwrap();
         assert_eq!(plan.missing, BTreeSet::from([1, 2, 3]));
         assert!(plan.acknowledged_may_be_lost);
+    }
+
+    fn fenced(survivor: SurvivorReport, lost_entries: bool) -> SurvivorReport {
+        SurvivorReport { fence: Some(Fence { reason: String::new(), lost_entries }), ..survivor }
+    }
+
+    #[test]
+    fn plan_never_uses_survivor_that_lost_entries() {
+        let old_copy = || fenced(survivor(1, 3, (9, 900)), true);
+        let both = plan(&[old_copy(), survivor(2, 3, (3, 91))]).unwrap();
+        assert_eq!((both.best, both.majority_lives, both.committed.index), (Some(1), false, 90));
+        assert_eq!(plan(&[old_copy()]).unwrap().best, None);
+        let all = plan(&[old_copy(), survivor(2, 3, (3, 91)), survivor(3, 3, (3, 91))]).unwrap();
+        assert_eq!((all.majority_lives, all.startable), (true, BTreeSet::from([2, 3])));
+    }
+
+    #[test]
+    fn plan_prefers_intact_node_to_majority_of_old_copies() {
+        let intact = fenced(survivor(3, 3, (3, 91)), false);
+        let plan = plan(&[survivor(1, 3, (4, 95)), survivor(2, 3, (4, 95)), intact]).unwrap();
+        assert_eq!((plan.best, plan.kept.index, plan.committed.index), (Some(2), 91, 90));
+        assert!(plan.histories_differ && !plan.majority_lives && plan.acknowledged_may_be_lost);
     }
 
     #[test]

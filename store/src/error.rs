@@ -106,8 +106,15 @@ pub enum StoreError {
     )]
     HistoryDiffers { index: u64, evidence: &'static str },
     /// The tally rules failed to process a log entry. The cause is a bug, or rows that contradict each other.
-    #[error("entry {index} cannot be applied: {source}")]
+    #[error(
+        "entry {index} cannot be applied (if all nodes stop here, follow docs/operating/bad-entry.md): {source}"
+    )]
     Rules { index: u64, source: tally::DecideError },
+    /// The rules panicked on a log entry, or the entry passed a recovery's limit of memory.
+    #[error(
+        "entry {index} cannot be applied (if all nodes stop here, follow docs/operating/bad-entry.md): {cause}"
+    )]
+    EntryAborted { index: u64, cause: String },
     #[error(transparent)]
     Engine(#[from] EngineError),
     #[error("{what}: {source}")]

@@ -1,20 +1,44 @@
 //! Amendments of master data, and their history.
 
+use std::collections::BTreeMap;
+
 use api_contract::dto::amendments;
 use api_contract::error::{Code, Problem};
 use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
-use tally::amendment::Subject;
+use tally::amendment::{Amendment, Subject};
 use tally::command::Command;
 use tally::outcome::Refusal;
 use tally::region::{RegionCode, StationCode};
+use tally::work::BUDGET_LEVEL;
 
 use super::master::{Commands, Part, allowed, define, read_request};
 use super::params::Params;
 use super::reading::{contest_named, station_by_code};
 use super::{HandlerState, ViewStamp, page};
 use crate::auth::Caller;
+
+/// Maximum number of moves of one station in a request, once log entries have a budget of work.
+const MOVES_MAX: u32 = 10;
+
+/// Refuses a request that moves one station more than `moves_max` times. Each move copies the station's history and
+/// makes it longer, so the work of a chain of moves grows with the square of its length.
+fn check_moves(amendments: &[Amendment], moves_max: u32) -> Result<(), Problem> {
+    // For each new code: the longest chain of moves that ends there. Any move may be refused, so no chain is forgotten.
+    let mut chains = BTreeMap::new();
+    for (position, amendment) in amendments.iter().enumerate() {
+        let Amendment::MoveStation { station, to } = amendment else { continue };
+        let moves = chains.get(station).unwrap_or(&0) + 1;
+        if moves > moves_max {
+            let pointer = format!("/amendments/{position}");
+            return Err(Problem::invalid_field(&pointer, texts::station_moved_too_often(moves_max)));
+        }
+        let longest = chains.entry(*to).or_default();
+        *longest = moves.max(*longest);
+    }
+    Ok(())
+}
 
 pub(super) async fn amend(
     State(state): State<HandlerState>,
@@ -30,6 +54,7 @@ pub(super) async fn amend(
     if amendments.iter().any(|amendment| level < amendment.level_required()) {
         return Err(Problem::of_refusal(&Refusal::LevelTooLow { level }));
     }
+    check_moves(&amendments, if level < BUDGET_LEVEL { 1 } else { MOVES_MAX })?;
     let part = |(offset, amendment)| Part {
         command: Command::Amend { amendment, reason: reason.clone() },
         list: "amendments",

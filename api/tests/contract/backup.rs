@@ -8,7 +8,7 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use serde_json::json;
-use tally::epoch::{EpochCause, EpochRecord};
+use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::ids::{LogTime, NodeId};
 
 use super::node::ModelNode;
@@ -65,6 +65,7 @@ impl Backups for ModelNode {
             committed: 80,
             hash: 5,
             given_up: vec![NodeId(1), NodeId(2)],
+            omitted: Omissions::default(),
         };
         Ok(vec![(2, record)])
     }

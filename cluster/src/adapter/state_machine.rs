@@ -16,7 +16,8 @@ use super::snapshot::{Builder, Snapshot, SnapshotData, built, copy, stored_membe
 use crate::apply::{ApplyWorker, Round};
 use crate::types::{RaftLogId, RaftSnapshotMeta, RaftStoredMembership, TypeConfig, raft_log_id};
 
-/// Maximum number of entries in one batch. Bounds memory use and the latency of the batch's first entry.
+/// Maximum number of entries in one batch. Bounds the entries in memory and the latency of the batch's first entry.
+/// The state machine splits a batch further, by its work.
 const ROUND_ENTRIES_MAX: usize = 1_024;
 const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
 

@@ -141,7 +141,15 @@ impl<E: Engine> Proposals<E> {
             let header = Header { principal, node: NodeId(0), proposed_at: LogTime(0) };
             let mut proposal = Proposal { header, items };
             match self.propose_chunk(&mut proposal, deadline, may_forward).await {
-                Ok(answers) => results.extend(answers.into_iter().map(Ok)),
+                Ok(mut answers) => {
+                    // The items beyond the entry's budget of work go into the next entry. The first item is always decided.
+                    let full = answers.iter().position(|answer| answer.outcome == Outcome::ENTRY_FULL);
+                    if let Some(decided) = full.filter(|decided| *decided > 0) {
+                        answers.truncate(decided);
+                        chunks.push(proposal.items.split_off(decided));
+                    }
+                    results.extend(answers.into_iter().map(Ok));
+                }
                 Err(ProposeError::TooLarge) if count > 1 => {
                     let second = proposal.items.split_off(count / 2);
                     chunks.push(second);

@@ -7,13 +7,18 @@ use tally::contest::Contest;
 
 use crate::settings::SPLIT_BYTES;
 
-/// Splits items into chunks of about [`SPLIT_BYTES`].
+/// Maximum number of amendments in one entry. Each may rewrite all forms of a station, or a whole contest.
+const AMENDMENTS_MAX: usize = 32;
+/// Commands share an entry up to this many stations. Each station may have its forms checked again.
+const STATIONS_MAX: usize = 500;
+
+/// Splits items into chunks of about [`SPLIT_BYTES`], or fewer if the items write much more than their size.
 pub(super) fn split(items: Vec<Item>) -> Vec<Vec<Item>> {
     let mut chunks = Vec::new();
     let mut chunk = Vec::new();
     let mut bytes = 0_usize;
     for item in items {
-        let weight = weight(&item);
+        let weight = weight(&item).max(work_share(&item.command));
         if !chunk.is_empty() && bytes + weight > SPLIT_BYTES {
             chunks.push(std::mem::take(&mut chunk));
             bytes = 0;
@@ -25,6 +30,18 @@ pub(super) fn split(items: Vec<Item>) -> Vec<Vec<Item>> {
         chunks.push(chunk);
     }
     chunks
+}
+
+/// The part of [`SPLIT_BYTES`] that a command takes for the rows that it may write. Below feature level 10, nothing
+/// else limits the work of an entry.
+fn work_share(command: &Command) -> usize {
+    if let Command::Amend { amendment, .. } = command {
+        if *amendment == Amendment::EndRehearsal { SPLIT_BYTES } else { SPLIT_BYTES / AMENDMENTS_MAX }
+    } else if let Command::DefineStations(stations) = command {
+        stations.len() * (SPLIT_BYTES / STATIONS_MAX)
+    } else {
+        0
+    }
 }
 
 /// Estimates an item's encoded size. If a chunk of items is too large despite this estimate, it is split in half later.
@@ -107,5 +124,24 @@ fn credential_bytes(credential: &NewCredential) -> usize {
         NewCredential::Kept => 0,
         NewCredential::Password(hash) => hash.len(),
         NewCredential::Code(_) => 32,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tally::sample::{STATIONS, item, station, station_definition};
+
+    use super::*;
+
+    #[test]
+    fn small_commands_with_much_work_get_small_entries() {
+        let lengths = |command: Command, count| -> Vec<usize> {
+            split(vec![item(command); count]).iter().map(Vec::len).collect()
+        };
+        let amend = |amendment| Command::Amend { amendment, reason: "SK".to_owned() };
+        assert_eq!(lengths(amend(Amendment::RestoreStation(station(STATIONS[0]))), 70), [32, 32, 6]);
+        assert_eq!(lengths(amend(Amendment::EndRehearsal), 3), [1, 1, 1]);
+        assert_eq!(lengths(Command::DefineStations(vec![station_definition(STATIONS[0]); 500]), 2), [1, 1]);
+        assert_eq!(lengths(Command::Mark, 70), [70]);
     }
 }

@@ -9,6 +9,7 @@ use hyper::body::Incoming;
 use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 use parking_lot::Mutex;
 use store::Engine;
+use store::restore::LOST_ENTRY;
 use tokio::sync::mpsc;
 
 use super::history;
@@ -160,7 +161,7 @@ impl<E: Engine> RaftHandlers<E> {
         let last = self.node.log().state().last.map_or(0, |id| id.index);
         if last < index && self.node.machine().fence().is_none() {
             self.node.machine().set_fence(&format!(
-                "entry {index} was acknowledged here and is lost, the log ends at {last}: this data must not be used \
+                "entry {index} {LOST_ENTRY}, the log ends at {last}: this data must not be used \
                  any more; move it away and rejoin under a new number. If a majority is affected, follow \
                  docs/operating/rolled-back.md"
             ));

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use api_contract::dto::master::Defined;
+use api_contract::dto::master::{Defined, RegionsBody};
 use api_contract::dto::regions::{RegionChild, RegionPage};
 use api_contract::dto::status::Status;
 use api_contract::loading::Comparison;
 use api_contract::loading::register::{Register, check_station_count};
 use indicatif::ProgressBar;
-use node_client::client::Client;
+use node_client::client::{CallError, Client};
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use table::{Fault, Row, Shape};
@@ -82,10 +82,27 @@ pub async fn send(
 ) -> Result<(), Failure> {
     defined.unchanged = comparison.counts.unchanged;
     for body in comparison.bodies() {
-        defined.add(client.post("/api/v1/master/regions", &body, None).await?.value);
-        progress.inc(tally::units::to_u64(body.regions.len() + body.stations.len()));
+        let mut waiting = vec![body];
+        while let Some(mut body) = waiting.pop() {
+            match client.post("/api/v1/master/regions", &body, None).await {
+                // Stations with very many contests or options exceed the budget of a log entry. Send them in halves.
+                Err(error) if is_too_much_work(&error) && body.stations.len() > 1 => {
+                    let stations = body.stations.split_off(body.stations.len() / 2);
+                    waiting.extend([RegionsBody { regions: Vec::new(), stations }, body]);
+                }
+                answer => {
+                    defined.add(answer?.value);
+                    progress.inc(tally::units::to_u64(body.regions.len() + body.stations.len()));
+                }
+            }
+        }
     }
     Ok(())
+}
+
+fn is_too_much_work(error: &CallError) -> bool {
+    let CallError::Problem(problem) = error else { return false };
+    problem.extra.cause.as_ref().is_some_and(|cause| cause.code == "too_much_work")
 }
 
 /// Returns the first entry in `regions` whose region the cluster does not know. Sibling regions are adjacent in the

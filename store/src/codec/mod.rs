@@ -6,6 +6,7 @@
 //! encoding library.
 
 mod entry;
+mod epoch;
 mod extended;
 mod frame;
 #[cfg(test)]
@@ -79,7 +80,7 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::RequestQueue(row) => seal(Format::RowV1, &v1::QueuedRequestV1::of(row)),
         Row::Neighbourhood(row) => seal(Format::RowV1, &v1::NeighbourhoodV1::of(row)),
         Row::Audit(row) => seal(Format::RowV1, &v1::AuditRecordV1::of(row)),
-        Row::Epoch(row) => seal(Format::RowV1, &v1::EpochV1::of(row)),
+        Row::Epoch(row) => epoch::seal_epoch(row),
         Row::Complaint(row) => seal(Format::RowV1, &v1::ComplaintV1::of(row)),
         Row::Complaints(row) => seal(Format::RowV1, &v1::ComplaintsV1::of(row)),
         Row::EarlierResult(row) => seal(Format::RowV1, &v1::EarlierResultV1::of(row)),
@@ -131,7 +132,7 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
         RowKey::Attachment(_) => Row::Attachment(row_v1::<v1::ChangeV1, _>(bytes)?),
         RowKey::Neighbourhood(..) => Row::Neighbourhood(row_v1::<v1::NeighbourhoodV1, _>(bytes)?),
         RowKey::Audit(..) => Row::Audit(row_v1::<v1::AuditRecordV1, _>(bytes)?),
-        RowKey::Epoch(_) => Row::Epoch(row_v1::<v1::EpochV1, _>(bytes)?),
+        RowKey::Epoch(_) => Row::Epoch(epoch::unseal_epoch(bytes)?),
         RowKey::EarlierResult(..) => Row::EarlierResult(row_v1::<v1::EarlierResultV1, _>(bytes)?),
         RowKey::SeatPlan(_) => Row::SeatPlan(row_v1::<v1::SeatPlanV1, _>(bytes)?),
         RowKey::Amendment(..) => Row::Amendment(row_v1::<v1::AmendmentRecordV1, _>(bytes)?),

@@ -1,7 +1,9 @@
 //! One apply round: run the rules on each item, add the changed rows to the write buffer, then publish a view.
 //!
-//! Invariant: a view's rows, applied position, hash sums and hash points all belong to the same log index.
+//! Invariant: a view's rows, applied position, hash sums and hash points all belong to the same log index. A round
+//! ends by its work, so its memory does not depend on how many entries the caller passes.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -27,6 +29,9 @@ use crate::entry::{LogEntry, LogId, Payload};
 use crate::error::StoreError;
 use crate::keys;
 
+/// A round ends once its [work](tally::work) reaches this fraction of the write buffer's limit.
+const ROUNDS_PER_BUFFER: usize = 2;
+
 /// Refuses an entry that does not directly follow the last applied one. The first entry may have any index.
 fn check_follows(last: Option<LogId>, next: LogId) -> Result<(), StoreError> {
     if last.is_some_and(|last| last.index.checked_add(1) != Some(next.index)) {
@@ -41,22 +46,30 @@ fn decide_all<E: Engine>(
     levels: Levels,
     LogId { term, index }: LogId,
     proposal: &Proposal,
+    work_max: u64,
 ) -> Result<Vec<Answer>, StoreError> {
     if proposal.items.len() > usize::from(u16::MAX) {
         return Err(StoreError::Rules { index, source: Contradiction::Overflow.into() });
     }
-    let mut place = ItemPosition { index, term, item: 0 };
+    let mut place = ItemPosition::first(index, term);
     let mut answers = Vec::with_capacity(proposal.items.len());
     for item in &proposal.items {
         round.is_form_step = matches!(item.command, Command::OnForm { .. });
-        let answer = decide(round, &mut place, &proposal.header, item)
+        // A panic is caught only to name its entry. The round is dropped, and the machine stops.
+        let answer = catch_unwind(AssertUnwindSafe(|| decide(round, &mut place, &proposal.header, item)))
+            .map_err(|_| StoreError::EntryAborted { index, cause: "the rules panicked".to_owned() })?
             .map_err(|source| round.failure.take().unwrap_or(StoreError::Rules { index, source }))?;
+        if place.work > work_max {
+            let cause = format!("it needs more than {} MiB of memory", work_max >> 20);
+            return Err(StoreError::EntryAborted { index, cause });
+        }
         // Stop before an unknown feature level takes effect. Otherwise this node would diverge from its peers.
         if let Outcome::LevelRaised(found) = answer.outcome {
             check_level(levels, found, || format!("entry {index}"))?;
         }
         answers.push(answer);
     }
+    round.written += place.work;
     Ok(answers)
 }
 
@@ -106,16 +119,41 @@ impl<E: Engine> Machine<E> {
     /// Applies committed entries in order, each once, and returns the answers to their items. Their effects are visible
     /// in the view on return. Any error stops the machine permanently, and the caller must stop the node.
     pub fn apply(&self, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
-        self.flush_if_full()?;
-        let mut core = self.shared.core.lock();
-        if let Some(cause) = &core.failure {
-            let message = format!("an earlier round or flush failed: {cause}");
-            return Err(EngineError { operation: "apply", message }.into());
-        }
-        self.run_round(&mut core, entries).inspect_err(|error| core.failure = Some(error.to_string()))
+        self.apply_within(entries, u64::MAX)
     }
 
-    fn run_round(&self, core: &mut Core<E>, entries: Vec<LogEntry>) -> Result<Vec<Vec<Answer>>, StoreError> {
+    /// Like [`Self::apply`], but an entry with more work than `entry_work_max` is an error. Only a recovery may set a
+    /// limit, because a member of a cluster must apply whatever its peers apply.
+    pub(crate) fn apply_within(
+        &self,
+        entries: Vec<LogEntry>,
+        entry_work_max: u64,
+    ) -> Result<Vec<Vec<Answer>>, StoreError> {
+        let mut answers = Vec::with_capacity(entries.len());
+        let mut entries = entries.into_iter();
+        loop {
+            self.flush_if_full()?;
+            let mut core = self.shared.core.lock();
+            if let Some(cause) = &core.failure {
+                let message = format!("an earlier round or flush failed: {cause}");
+                return Err(EngineError { operation: "apply", message }.into());
+            }
+            let round = self.run_round(&mut core, &mut entries, entry_work_max);
+            answers.extend(round.inspect_err(|error| core.failure = Some(error.to_string()))?);
+            if entries.as_slice().is_empty() {
+                return Ok(answers);
+            }
+        }
+    }
+
+    /// Applies the next entries, at least one, until the round is full.
+    fn run_round(
+        &self,
+        core: &mut Core<E>,
+        entries: &mut std::vec::IntoIter<LogEntry>,
+        entry_work_max: u64,
+    ) -> Result<Vec<Vec<Answer>>, StoreError> {
+        let round_work_max = units::to_u64(self.shared.memory.buffer_bytes_max / ROUNDS_PER_BUFFER);
         let view = self.view();
         let StateSnapshot { stored, buffer, lookup, contests, catalog, .. } = &*view.state;
         let base = Base {
@@ -149,7 +187,7 @@ impl<E: Engine> Machine<E> {
                 Payload::Proposal(frame) => {
                     let proposal = codec::decode_proposal(&frame)
                         .map_err(|source| StoreError::Undecodable { index: id.index, source })?;
-                    answers.push(decide_all(&mut round, self.levels(), id, &proposal)?);
+                    answers.push(decide_all(&mut round, self.levels(), id, &proposal, entry_work_max)?);
                     // Record a hash point after each `Command::Mark`. Nodes compare their state hashes there.
                     if proposal.items.iter().any(|item| matches!(item.command, Command::Mark)) {
                         let mut chunk = round.encode(&mut sums);
@@ -158,6 +196,9 @@ impl<E: Engine> Machine<E> {
                         chunks.push(chunk);
                     }
                 }
+            }
+            if round.work() >= round_work_max {
+                break;
             }
         }
         chunks.push(round.encode(&mut sums));

@@ -12,7 +12,10 @@ const FILE: &str = "FENCED";
 /// The first line of the file. The reason follows it.
 const PREFIX: &str = "rakit fenced 1\n";
 
-pub(super) fn read<D: Disk>(disk: &D) -> Result<Option<String>, StoreError> {
+/// Part of the reason of a node that lost entries. Every other reason comes from a node that kept them.
+pub const LOST_ENTRY: &str = "was acknowledged here and is lost";
+
+pub(crate) fn read<D: Disk>(disk: &D) -> Result<Option<String>, StoreError> {
     read_reason(disk, FILE, PREFIX)
 }
 

@@ -1,6 +1,6 @@
 //! The state machine: applies entries and returns answers.
 //!
-//! Invariant: each batch of entries (an apply round) takes effect atomically, and the database always holds the state
+//! Invariant: each apply round, which is one or more entries, takes effect atomically. The database holds the state
 //! at one log index. A view is a snapshot and never changes. After the first error nothing more is applied.
 
 mod apply;
@@ -9,7 +9,7 @@ mod buffer;
 mod cache;
 mod derived;
 mod dirty;
-mod fence;
+pub(crate) mod fence;
 mod filter;
 mod flush;
 mod hash;

@@ -12,6 +12,7 @@ use tally::election::Catalog;
 use tally::log::FeedPosition;
 use tally::row::{Change, Row, RowKey, RowMap, row_map};
 use tally::state::{Contests, RowError, State};
+use tally::work::ROW_WORK;
 
 use super::buffer::{BufferedReader, Chunk};
 use super::cache::Slot;
@@ -80,6 +81,8 @@ pub(super) struct Round<'a, E> {
     /// request queue row before overwriting it. So any such row that it writes without a read is new, and the lookup of
     /// the old value can be skipped.
     pub(super) is_form_step: bool,
+    /// The [work](tally::work) of the entries so far.
+    pub(super) written: u64,
     /// Why a row could not be read.
     pub(super) failure: Option<StoreError>,
 }
@@ -94,7 +97,20 @@ fn failed(failure: &mut Option<StoreError>, key: &RowKey) -> impl FnOnce(StoreEr
 impl<'a, E: Engine> Round<'a, E> {
     pub(super) fn new(base: Base<'a, E>, entries: usize) -> Self {
         let rows = row_map((entries + 1) * FORM_ROWS);
-        Self { base, rows, watched: Vec::new(), has_contests: false, is_form_step: false, failure: None }
+        Self {
+            base,
+            rows,
+            watched: Vec::new(),
+            has_contests: false,
+            is_form_step: false,
+            written: 0,
+            failure: None,
+        }
+    }
+
+    /// An estimate of the round's memory, in bytes. Rows that were only read are held too.
+    pub(super) fn work(&self) -> u64 {
+        self.written.max(ROW_WORK * tally::units::to_u64(self.rows.len()))
     }
 
     /// Returns the row if this apply round has already read or changed it.

@@ -6,6 +6,7 @@
 //! values. The format marker is written last, so no node serves a directory that a crash left incomplete.
 
 mod attachments;
+mod replay;
 mod survivor;
 
 use bytes::Bytes;
@@ -25,9 +26,11 @@ use crate::machine::{Sums, recompute, sums};
 use crate::snapshot::CHUNK_BYTES_MAX;
 use crate::{directory, keys, log};
 
+pub use crate::machine::fence::LOST_ENTRY;
 pub use crate::records::INDEX_LEAP;
 pub use attachments::lost_attachments;
-pub use survivor::{Survivor, SurvivorReport};
+pub use replay::{BAD_ENTRIES_MAX, BadEntry};
+pub use survivor::{Fence, Survivor, SurvivorReport};
 
 pub const TERM_LEAP: u64 = 1_000;
 pub const NODE_LEAP: u64 = 1_000;
@@ -83,9 +86,24 @@ pub fn restore<D: Disk>(
     })
 }
 
-/// Creates a data directory on an empty disk, from the state and the whole log of a surviving node.
-pub fn recover<D: Disk>(disk: &D, survivor: &Survivor<D>, plan: &EpochPlan) -> Result<NewEpoch, StoreError> {
-    establish(disk, plan, |state, lock| survivor.copy_and_replay(disk, state, lock))
+/// Creates a data directory on an empty disk, from the state and the log of a surviving node. The plan's record names
+/// the last entry to keep and the entries to skip. An entry with more [work](tally::work) than `entry_work_max` is an
+/// error.
+pub fn recover<D: Disk>(
+    disk: &D,
+    survivor: &Survivor<D>,
+    plan: &EpochPlan,
+    entry_work_max: u64,
+) -> Result<NewEpoch, StoreError> {
+    establish(disk, plan, |state, lock| {
+        survivor.copy_and_replay(disk, state, lock, &plan.record, entry_work_max).or_else(|error| {
+            // Leave the directory empty, so that the operator can repeat the command with other flags.
+            for name in directory::contents(disk)? {
+                disk.remove_tree(&name).map_err(StoreError::file(format!("removing {name}")))?;
+            }
+            Err(error)
+        })
+    })
 }
 
 /// Creates the data directory of a new epoch. `fill` creates the state database and returns the sums of its rows.

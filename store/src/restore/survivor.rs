@@ -13,15 +13,12 @@ use tally::ids::{AttachmentId, LogTime, NodeId};
 use tally::row::{Ledger, RowKey};
 
 use super::attachments::{is_lost, lost_attachments};
-use super::copy;
 use crate::engine::{Disk, Engine, OpenMode, Purpose, Reader as _};
 use crate::entry::{LogEntry, LogId, Payload, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::log::StoredLog;
-use crate::machine::{self, Sums, read_applied, read_ledger, sums};
-use crate::options::Options;
-use crate::snapshot::is_info_log_or_lock;
+use crate::machine::{fence, read_applied, read_ledger, sums};
 use crate::{codec, directory, keys, log};
 
 const ROUND_ENTRIES_MAX: usize = 1_024;
@@ -49,12 +46,22 @@ pub struct SurvivorReport {
     /// Set if the log has faults but the state has none. The other fields then describe only the state, not the log.
     /// The state holds only committed data.
     pub state_only: bool,
+    /// Set if the node refuses to start on this data.
+    pub fence: Option<Fence>,
+}
+
+/// The content of a directory's file `FENCED`.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct Fence {
+    pub reason: String,
+    /// Whether this node lost entries. Otherwise it found that other nodes did.
+    pub lost_entries: bool,
 }
 
 /// A stopped node's data directory, after `examine` has checked it. This value holds the directory's lock.
 pub struct Survivor<D: Disk> {
-    disk: D,
-    state: String,
+    pub(super) disk: D,
+    pub(super) state: String,
     /// The log, and the index of its first entry that is not in the state. `None` if the log has a fault.
     log: Option<(StoredLog<D::Engine>, u64)>,
     report: SurvivorReport,
@@ -85,6 +92,8 @@ impl<D: Disk> Survivor<D> {
             membership: record.membership.unwrap_or_default(),
             faults: Vec::new(),
             state_only: false,
+            fence: fence::read(&disk)?
+                .map(|reason| Fence { lost_entries: reason.contains(fence::LOST_ENTRY), reason }),
         };
         if hash != record.hash {
             report.faults.push("its rows do not match their stored hash".to_owned());
@@ -101,9 +110,27 @@ impl<D: Disk> Survivor<D> {
         Ok(Self { disk, state, log, report, _lock: lock })
     }
 
-    /// Visits the entries that the state lacks.
-    fn replay(&self, visit: impl FnMut(Vec<LogEntry>) -> Result<(), StoreError>) -> Result<(), StoreError> {
-        self.log.as_ref().map_or(Ok(()), |(log, first)| walk(log, *first, self.report.last.index, visit))
+    /// Visits the entries that the state lacks, up to index `through`.
+    pub(super) fn replay(
+        &self,
+        through: u64,
+        visit: impl FnMut(Vec<LogEntry>) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        self.log.as_ref().map_or(Ok(()), |(log, first)| walk(log, *first, through, visit))
+    }
+
+    /// The entry at `index`, if the log has it and the state does not.
+    pub fn unapplied(&self, index: u64) -> Result<Option<LogEntry>, StoreError> {
+        let mut found = None;
+        if let Some((log, first)) = &self.log
+            && (*first..=self.report.last.index).contains(&index)
+        {
+            walk(log, index, index, |mut round| {
+                found = round.pop();
+                Ok(())
+            })?;
+        }
+        Ok(found)
     }
 
     pub fn report(&self) -> &SurvivorReport {
@@ -117,7 +144,7 @@ impl<D: Disk> Survivor<D> {
         let rows = self.disk.open(&self.state, Purpose::State, OpenMode::ReadOnly)?;
         let mut only_in_log = BTreeSet::new();
         let mut has_moved = false;
-        self.replay(|round| {
+        self.replay(self.report.last.index, |round| {
             has_moved |= round.iter().any(moves_attachments);
             for id in round.iter().flat_map(attachments_of).filter(|id| is_lost(*id, holders)) {
                 if rows.get(&keys::row(&RowKey::Attachment(id)))?.is_none() {
@@ -128,41 +155,6 @@ impl<D: Disk> Survivor<D> {
         })?;
         let in_state = lost_attachments(&self.disk, holders)?.filter(|_| !has_moved);
         Ok(in_state.map(|lost| lost + tally::units::to_u64(only_in_log.len())))
-    }
-
-    /// Copies the survivor's state to the directory `state` on `disk`. Then replays the survivor's log, if usable.
-    pub(super) fn copy_and_replay(
-        &self,
-        disk: &D,
-        state: &str,
-        lock: &Arc<D::Lock>,
-    ) -> Result<Sums, StoreError> {
-        if !self.report.faults.is_empty() && !self.report.state_only {
-            return Err(StoreError::BackupRefused(self.report.faults.join("; ")));
-        }
-        let failed = StoreError::file(format!("reading {}", self.state));
-        for name in self.disk.list(&self.state).map_err(failed)? {
-            if !is_info_log_or_lock(&name) {
-                copy(&self.disk, &format!("{}/{name}", self.state), disk, &format!("{state}/{name}"))?;
-            }
-        }
-        let engine = disk.open(state, Purpose::State, OpenMode::Open)?;
-        let machine = machine::open(
-            engine,
-            state.to_owned(),
-            disk,
-            self.report.identity,
-            &Options::default(),
-            Arc::clone(lock),
-        )?;
-        self.replay(|round| machine.apply(round).map(drop))?;
-        machine.flush()?;
-        let sums = sums(&machine.engine())?;
-        if sums.state != machine.state_hash().hash || machine.applied().id != Some(self.report.last) {
-            let why = "replaying the log did not produce the expected state".to_owned();
-            return Err(StoreError::BackupRefused(why));
-        }
-        Ok(sums)
     }
 }
 
@@ -176,8 +168,7 @@ struct LogFault {
 impl From<StoreError> for LogFault {
     fn from(error: StoreError) -> Self {
         let text = error.to_string();
-        let is_foreign =
-            matches!(error, StoreError::Undecodable { .. } | StoreError::IdentitiesDiffer { .. });
+        let is_foreign = matches!(error, StoreError::IdentitiesDiffer { .. });
         // Match on the message, because RocksDB reports operating system errors only as text.
         let is_blocked = ["Permission denied", "Too many open files", "Cannot allocate memory"]
             .iter()
@@ -217,7 +208,7 @@ fn continue_with_log<D: Disk>(
             match entry.payload {
                 Payload::Blank => {}
                 Payload::Membership(frame) => membership = frame,
-                Payload::Proposal(frame) => apply_to_ledger(&mut ledger, entry.id.index, &frame)?,
+                Payload::Proposal(frame) => apply_to_ledger(&mut ledger, &frame),
             }
         }
         Ok(())
@@ -243,7 +234,7 @@ fn continue_with_log<D: Disk>(
 fn attachments_of(entry: &LogEntry) -> Vec<AttachmentId> {
     let Payload::Proposal(frame) = &entry.payload else { return Vec::new() };
     let mut named = Vec::new();
-    // Skip an entry that cannot be decoded. The report lists it as a fault.
+    // Skip an entry that cannot be decoded. The replay names it.
     for item in codec::decode_proposal(frame).into_iter().flat_map(|proposal| proposal.items) {
         if let Command::OnForm { step: FormStep::Attach { attachments, .. }, .. } = item.command {
             named.extend(attachments);
@@ -271,9 +262,9 @@ fn first_index<E: Engine>(log: &StoredLog<E>) -> Result<u64, StoreError> {
 }
 
 /// Applies a log entry to `ledger`. Updates only the fields that `SurvivorReport` shows.
-fn apply_to_ledger(ledger: &mut Ledger, index: u64, frame: &[u8]) -> Result<(), StoreError> {
-    let proposal =
-        codec::decode_proposal(frame).map_err(|source| StoreError::Undecodable { index, source })?;
+fn apply_to_ledger(ledger: &mut Ledger, frame: &[u8]) {
+    // Skip an entry that cannot be decoded. The replay names it.
+    let Ok(proposal) = codec::decode_proposal(frame) else { return };
     ledger.log_time = log_time(ledger.log_time, proposal.header.proposed_at);
     for item in proposal.items {
         if let Command::Found { name, epoch, next_node, .. } = item.command {
@@ -286,7 +277,6 @@ fn apply_to_ledger(ledger: &mut Ledger, index: u64, frame: &[u8]) -> Result<(), 
             ledger.next_node.0 = ledger.next_node.0.saturating_add(1);
         }
     }
-    Ok(())
 }
 
 /// Visits the entries from `first` to `last`, both included, in batches. A gap or a damaged entry is an error.

@@ -71,7 +71,7 @@ impl Amendment {
     }
 }
 
-/// Why the master data does not allow a command.
+/// Why the master data, or the budget of work, does not allow a command.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Obstacle {
     Withdrawn(Withdrawal),
@@ -98,6 +98,11 @@ pub enum Obstacle {
     /// The form or request belongs to a rehearsal that is over.
     RehearsalOver,
     OptionUnknown,
+    /// The item was not decided, because earlier items used up the budget of its log entry. This answer is not stored
+    /// under the request key, and the leader proposes the item again.
+    EntryFull,
+    /// The item alone needs more than [`crate::work::ITEM_WORK_MAX`].
+    TooMuchWork,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

@@ -60,4 +60,14 @@ pub struct EpochRecord {
     pub hash: u128,
     /// The missing Raft voters that the recovery gave up on. Empty if the cluster was restored from a backup.
     pub given_up: Vec<NodeId>,
+    pub omitted: Omissions,
+}
+
+/// The log entries that the operator left out of a recovery.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Omissions {
+    /// Indexes of the entries that were treated as empty.
+    pub skipped: Vec<u64>,
+    /// The last index of the old log, if the recovery stopped before it.
+    pub dropped_through: Option<u64>,
 }

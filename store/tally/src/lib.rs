@@ -60,6 +60,7 @@ pub mod storage;
 #[cfg(test)]
 mod tests;
 pub mod units;
+pub mod work;
 
 pub use decide::{DecideError, ItemPosition, decide};
 

@@ -55,6 +55,11 @@ pub enum Outcome {
     Refused(Refusal),
 }
 
+impl Outcome {
+    /// The outcome of an item that was not decided, and must be proposed again.
+    pub const ENTRY_FULL: Self = Self::Refused(Refusal::Obstructed(Obstacle::EntryFull));
+}
+
 /// Why a command was refused. The variants are grouped by what the caller should do next. [`Refusal::code`] gives their
 /// error codes.
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -6,7 +6,7 @@ use store::backup::{BackupDirectory, BackupSource, ObjectProgress};
 use store::engine::{Disk, Engine, OpenMode, Purpose};
 use store::restore::{EpochPlan, INDEX_LEAP, Survivor, TERM_LEAP, leap, recover, restore};
 use store::{Identity, LogId, Machine, MemoryDisk, Options, RocksDisk, StoreError, create_on, open_on};
-use tally::epoch::{EpochCause, EpochRecord};
+use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::ids::{LogTime, NodeId, SessionId, hex};
 use tally::query::StateQueries as _;
 
@@ -17,7 +17,7 @@ use crate::fixture::{
 const NEXT: Identity =
     Identity { cluster: [8; 16], epoch: 2, node: 1_004, incarnation: [3; 16], edge: false };
 
-fn epoch_plan(cause: EpochCause, last: LogId) -> EpochPlan {
+pub(crate) fn epoch_plan(cause: EpochCause, last: LogId) -> EpochPlan {
     let record = EpochRecord {
         cause,
         at: LogTime(5),
@@ -29,6 +29,7 @@ fn epoch_plan(cause: EpochCause, last: LogId) -> EpochPlan {
         committed: last.index,
         hash: 0,
         given_up: vec![NodeId(1)],
+        omitted: Omissions::default(),
     };
     let membership = Bytes::from_static(b"members");
     EpochPlan {
@@ -259,7 +260,7 @@ fn check_recovery<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: u
     assert_eq!((report.applied, report.last), (flushed.unwrap_or_default(), last));
     assert_eq!((report.committed, report.name.as_str()), (entries[5].id, "Pemilu 2024"));
     assert_eq!(report.next_node, NodeId(4));
-    let made = recover(target, &survivor, &epoch_plan(EpochCause::Recovered, last)).unwrap();
+    let made = recover(target, &survivor, &epoch_plan(EpochCause::Recovered, last), u64::MAX).unwrap();
     assert_eq!(made.sums.forms, 6, "what was only in the log is there");
     assert_eq!(Survivor::examine(target.clone()).unwrap().report().last, leap(last));
     drop(survivor);
@@ -320,7 +321,8 @@ fn recovery_uses_only_the_state_if_the_log_has_a_gap() {
     assert!(survivor.report().faults[0].contains("index 6"), "{:?}", survivor.report());
     let target = RocksDisk::new(&place.path().join("new"));
     assert_eq!((survivor.report().state_only, survivor.report().last), (true, entries[3].id));
-    let made = recover(&target, &survivor, &epoch_plan(EpochCause::Recovered, entries[3].id)).unwrap();
+    let made =
+        recover(&target, &survivor, &epoch_plan(EpochCause::Recovered, entries[3].id), u64::MAX).unwrap();
     assert_eq!(made.position, leap(entries[3].id));
     open_on(&target, None, Options::default()).unwrap();
 }

@@ -11,7 +11,7 @@ use tally::audit::{AccountChange, Actor, AuditEvent, AuditRecord, Observation, R
 use tally::command::{
     AccountDefinition, Command, FormStep, Item, NewCredential, Proof, Proposal, RequestIdentity,
 };
-use tally::epoch::{EpochCause, EpochRecord};
+use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::form::Field;
 use tally::ids::{AccountId, AttachmentId, Fingerprint, FormDigest, LogTime, NodeId, RequestKey, SessionId};
 use tally::model::Model;
@@ -177,6 +177,7 @@ fn epoch() -> EpochRecord {
         committed: 69_000,
         hash: 5,
         given_up: vec![NodeId(1), NodeId(2)],
+        omitted: Omissions::default(),
     }
 }
 

@@ -4,6 +4,7 @@
 mod amendments;
 mod attachments;
 mod backup;
+mod bad_entries;
 mod codec;
 mod complaints;
 mod crashes;

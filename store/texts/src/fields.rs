@@ -86,6 +86,9 @@ catalog! {
         "This constituency is not part of that election.";
     seats_zero(): "Paling sedikit satu kursi.", "At least one seat.";
     amendment_reason_wrong(): "Tulis alasannya, 1 sampai 2.000 bita.", "Give the reason, in 1 to 2,000 bytes.";
+    station_moved_too_often(most):
+        "Satu permintaan boleh memindahkan satu TPS paling banyak {most} kali, karena riwayatnya disalin setiap kali. Pindahkan langsung ke kode terakhirnya.",
+        "One request may move a station at most {most} time(s), because each move copies its history. Move it straight to its last code.";
     amendment_count_wrong(): "Harus 1 sampai 1.000 perubahan.", "Must be 1 to 1,000 amendments.";
 
     // Forms

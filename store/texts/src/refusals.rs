@@ -84,6 +84,11 @@ catalog! {
     rehearsal_ending(): "Formulir latihan sedang dihapus. Kirim lagi setelah `rakit rehearsal end` selesai.",
         "The rehearsal's forms are being deleted. Send it again when `rakit rehearsal end` is done.";
     option_not_on_ballot(): "Pemilihan ini tidak punya pilihan dengan id itu.", "This contest has no option with that id.";
+    entry_full(): "Bagian ini tidak muat dalam satu entri log dan tidak disimpan. Kirim lagi.",
+        "This part did not fit into one log entry, and was not stored. Send it again.";
+    too_much_work():
+        "Perubahan ini menulis ulang terlalu banyak formulir atau riwayat sekaligus. Kirim lebih sedikit TPS per permintaan. Jika satu TPS tidak dapat dipindahkan, tarik TPS itu, buat TPS baru, lalu isi lagi formulirnya.",
+        "This change rewrites too many forms or too much history at once. Send fewer stations in one request. If a single station cannot be moved, withdraw it, define the new one, and enter its forms again.";
     rehearsal_over():
         "Kiriman ini berasal dari latihan yang sudah selesai dan tidak dihitung. Jika ini hasil sebenarnya, periksa jam perangkat, lalu isi lagi.",
         "This was made during a rehearsal that has ended, and does not count. If it is a real result, check the device's clock and enter it again.";

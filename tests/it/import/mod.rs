@@ -2,6 +2,7 @@
 //! nothing.
 
 mod amendments;
+mod budget;
 mod corrections;
 mod master_data;
 mod names;

@@ -41,6 +41,12 @@ pub struct Epoch {
     pub from_hash: String,
     /// The Raft voters that were declared lost during the recovery.
     pub given_up: Vec<u64>,
+    /// Indexes of the log entries that the recovery skipped.
+    #[serde(default)]
+    pub skipped: Vec<u64>,
+    /// If the recovery stopped early: the last index of the old log. Entries after `from_index` were dropped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dropped_through: Option<u64>,
 }
 
 impl Epochs {
@@ -57,6 +63,8 @@ impl Epochs {
             from_committed: record.committed,
             from_hash: hex(&record.hash.to_be_bytes()),
             given_up: record.given_up.iter().map(|node| node.0).collect(),
+            skipped: record.omitted.skipped,
+            dropped_through: record.omitted.dropped_through,
         };
         Self { epochs: records.into_iter().map(epoch).collect() }
     }

@@ -25,6 +25,8 @@ pub(super) fn obstacle_message(obstacle: Obstacle) -> texts::Message {
         Obstacle::FormsExist => texts::rehearsal_after_forms(),
         Obstacle::RehearsalEnding => texts::rehearsal_ending(),
         Obstacle::OptionUnknown => texts::option_not_on_ballot(),
+        Obstacle::EntryFull => texts::entry_full(),
+        Obstacle::TooMuchWork => texts::too_much_work(),
         Obstacle::RehearsalOver => texts::rehearsal_over(),
     }
 }

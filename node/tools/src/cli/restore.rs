@@ -15,7 +15,7 @@ use node_setup::{settings, text};
 use serde_json::json;
 use store::restore::{EpochPlan, NODE_LEAP};
 use store::{Identity, RocksDisk};
-use tally::epoch::{EpochCause, EpochRecord};
+use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::ids::{NodeId, hex};
 
 use super::backup::{BackupCheck, Place, attachments, check};
@@ -222,6 +222,7 @@ fn make(
         committed: last.index,
         hash: meta.hash,
         given_up: Vec::new(),
+        omitted: Omissions::default(),
     };
     let mut sums = store::Sums::default();
     for (node, identity) in nodes {

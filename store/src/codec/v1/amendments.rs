@@ -49,6 +49,9 @@ choice! {
         11 => RehearsalEnding,
         12 => RehearsalOver,
         13 => OptionUnknown,
+        // Available from feature level 10 on.
+        14 => EntryFull,
+        15 => TooMuchWork,
     }
 }
 

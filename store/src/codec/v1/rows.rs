@@ -270,7 +270,7 @@ record! {
         committed: u64,
         hash: u128,
         given_up: Vec<u64>,
-    }
+    } without omitted
 }
 
 choice! {

@@ -176,7 +176,7 @@ fn store(
     };
     let kind = if before.is_some() { EventKind::Correction } else { EventKind::Report };
     let target = Target { contest: contest.id, station: station.code };
-    draft.sums.push(SumsChange::Neighbour(target, Some(neighbour)));
+    draft.change_sums(SumsChange::Neighbour(target, Some(neighbour)));
     let step = Step { kind, by, before, after: after.settled(), leaf_index, remarks };
     Ok(write(case, draft, target, step)?)
 }

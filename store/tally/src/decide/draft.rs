@@ -5,6 +5,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use crate::amendment::Obstacle;
 use crate::audit::{Actor, AuditEvent, AuditRecord};
 use crate::command::Header;
 use crate::ids::LogTime;
@@ -12,6 +13,7 @@ use crate::log::FeedPosition;
 use crate::outcome::{DefinitionProblem, Refusal};
 use crate::row::{Change, Ledger, Row, RowKey, RowMap, row_map};
 use crate::state::State;
+use crate::work::{self, BUDGET_LEVEL, ITEM_WORK_MAX, ROW_WORK};
 
 use super::error::DecideError;
 use super::read::Rows;
@@ -32,6 +34,15 @@ pub struct ItemPosition {
     /// Position of the item within the log entry, from 0. If an amendment comes earlier in the entry, each event that
     /// it wrote also takes up one position.
     pub item: u16,
+    /// The [work](crate::work) of the entry's earlier items. It is counted at every feature level.
+    pub work: u64,
+}
+
+impl ItemPosition {
+    /// The position of an entry's first item.
+    pub const fn first(index: u64, term: u64) -> Self {
+        Self { index, term, item: 0, work: 0 }
+    }
 }
 
 /// The input for deciding one command: the rows, its log position, the proposal's header and the current time.
@@ -49,15 +60,24 @@ pub(super) struct Draft {
     rows: RowMap<Option<Arc<Row>>>,
     /// Pending changes of the sums and village summaries. Every form changes these rows, so they are updated in place
     /// instead of copied.
-    pub(super) sums: Vec<SumsChange>,
+    sums: Vec<SumsChange>,
     notes: Vec<AuditEvent>,
     further_items: u16,
+    /// The [work] of this item so far.
+    pub(super) work: u64,
 }
 
 impl Draft {
     pub(super) fn new(case: &Case<'_>) -> Self {
         let ledger = Ledger { log_time: case.now, ..case.ledger.clone() };
-        Self { ledger, rows: row_map(FORM_ROWS), sums: Vec::new(), notes: Vec::new(), further_items: 0 }
+        Self {
+            ledger,
+            rows: row_map(FORM_ROWS),
+            sums: Vec::new(),
+            notes: Vec::new(),
+            further_items: 0,
+            work: 0,
+        }
     }
 
     /// A view of the rows with all pending changes applied, except the changes in [`Self::sums`].
@@ -75,11 +95,28 @@ impl Draft {
     }
 
     pub(super) fn put(&mut self, key: RowKey, row: Row) {
+        self.work += work::of_row(&row);
         self.rows.insert(key, Some(Arc::new(row)));
     }
 
     pub(super) fn delete(&mut self, key: RowKey) {
+        self.work += ROW_WORK;
         self.rows.insert(key, None);
+    }
+
+    pub(super) fn change_sums(&mut self, change: SumsChange) {
+        self.work += change.work();
+        self.sums.push(change);
+    }
+
+    /// Whether the feature level has a budget, and this item has done more than `work_max`.
+    pub(super) const fn exceeds(&self, work_max: u64) -> bool {
+        self.ledger.level >= BUDGET_LEVEL && self.work > work_max
+    }
+
+    /// Refuses an item that is over its budget. Call it in each loop whose length the command's size does not bound.
+    pub(super) const fn check_work(&self) -> Result<(), Obstacle> {
+        if self.exceeds(ITEM_WORK_MAX) { Err(Obstacle::TooMuchWork) } else { Ok(()) }
     }
 
     pub(super) fn note(&mut self, event: AuditEvent) {

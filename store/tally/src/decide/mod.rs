@@ -1,8 +1,8 @@
 //! Dispatch: every command passes through [`decide()`], which calls the module for that command.
 //!
-//! Order of checks: feature level, idempotency key, session (401), existence (404), role and scope (403), revision
-//! (412), state (409), and last the form, rules and confirmations (422). A refused command changes only the log's
-//! latest timestamp and the idempotency record. A repeated request changes only that timestamp.
+//! Order of checks: the entry's budget, feature level, idempotency key, session (401), existence (404), role and scope
+//! (403), revision (412), state (409), and last the form, rules and confirmations (422). A refused command changes only
+//! the log's latest timestamp and the idempotency record. A repeated request changes only that timestamp.
 
 mod acceptance;
 mod allocate_node;
@@ -53,6 +53,7 @@ use crate::log::LOG_LEVEL;
 use crate::outcome::{Answer, Outcome, Refusal};
 use crate::row::Ledger;
 use crate::state::State;
+use crate::work::{BUDGET_LEVEL, ENTRY_WORK_MAX};
 
 use amend::edit::Edit;
 pub use define_contest::contest_problem;
@@ -74,6 +75,7 @@ pub fn decide(
     let (draft, answer) = draft_decision(Reader::new(state).rows(), place, header, item)?;
     let last_item = draft.changes().map(|(position, _)| position.item).fold(place.item, u16::max);
     place.item = last_item.checked_add(1).ok_or(Contradiction::Overflow)?;
+    place.work += draft.work;
     draft.commit(state, place.index)?;
     Ok(answer)
 }
@@ -88,6 +90,9 @@ fn draft_decision(
     let ledger = rows.ledger()?.unwrap_or(&unfounded);
     let case = Case { rows, ledger, place, header, now: log_time(ledger.log_time, header.proposed_at) };
     let mut draft = Draft::new(&case);
+    if ledger.level >= BUDGET_LEVEL && place.work >= ENTRY_WORK_MAX {
+        return Ok((draft, Answer { outcome: Outcome::ENTRY_FULL, replay: false }));
+    }
     // Do not store this refusal under the request key: a retry may succeed once the feature level is raised.
     if let Some(answer) = refusal_at_level(ledger.level, header, &item.command) {
         return Ok((draft, answer));
@@ -98,7 +103,10 @@ fn draft_decision(
     let outcome = match dispatch(&case, &mut draft, &item.command) {
         Ok(outcome) => outcome,
         Err(Stop::Refused(refusal)) => {
+            // Dropped changes count too, or an entry could repeat an expensive refusal without limit.
+            let work = draft.work;
             draft = Draft::new(&case);
+            draft.work = work;
             Outcome::Refused(refusal)
         }
         Err(Stop::Failed(error)) => return Err(error),
@@ -172,7 +180,7 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
     let caller = rights::authenticate(case, command)?;
     rights::touch_session(case, &caller, draft)?;
     let edit = Edit { case, caller: &caller, reason: None };
-    match command {
+    let outcome = match command {
         Command::Mark => mark::decide(&caller),
         Command::Found { cluster, name, epoch, next_node } => {
             found_cluster::decide(&caller, draft, *cluster, name, *epoch, *next_node)
@@ -229,5 +237,7 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
         Command::OnForm { contest, station, step } => {
             form_step::decide(case, &caller, draft, Target { contest: *contest, station: *station }, step)
         }
-    }
+    }?;
+    draft.check_work()?;
+    Ok(outcome)
 }

@@ -11,6 +11,7 @@ use crate::region::StationCode;
 use crate::row::{Row, RowKey};
 use crate::state::{RowError, State};
 use crate::station::{Tally, TallyState};
+use crate::work::{self, ROW_WORK};
 
 use super::error::{Contradiction, DecideError};
 
@@ -45,6 +46,15 @@ impl SumsChange {
 
     pub(super) fn forget(target: Target, counted: Option<&Tally>, events: u32) -> Self {
         Self::Forget { target, counted: counted.map(sums_of_form), events }
+    }
+
+    pub(super) fn work(&self) -> u64 {
+        let form = match self {
+            Self::Replace { before, after, .. } => before.as_ref().or(after.as_ref()),
+            Self::Forget { counted, .. } => counted.as_ref(),
+            Self::Neighbour(..) => return ROW_WORK,
+        };
+        work::of_sums(form.map_or(0, |one| one.totals.votes.len()))
     }
 
     pub(super) fn apply(self, state: &mut dyn State, index: u64, now: LogTime) -> Result<(), DecideError> {

@@ -157,7 +157,7 @@ pub(super) fn write(
         differences: remarks.differences,
         level: remarks.level,
     };
-    draft.sums.push(SumsChange::replace(target, before, Some(&after), 1));
+    draft.change_sums(SumsChange::replace(target, before, Some(&after), 1));
     let outcome = request::tallied(contest, station, &event);
     let change = Change { contest, station, event: sequence };
     for attachment in &event.attachments {

@@ -96,7 +96,7 @@ impl Model {
         if proposal.items.len() > usize::from(u16::MAX) {
             return Err(Contradiction::Overflow.into());
         }
-        let mut place = ItemPosition { index, term, item: 0 };
+        let mut place = ItemPosition::first(index, term);
         proposal.items.iter().map(|item| self.apply_item(&mut place, &proposal.header, item)).collect()
     }
 

@@ -18,4 +18,5 @@ mod sessions;
 mod sms;
 mod storage;
 mod strategies;
+mod work;
 mod world;

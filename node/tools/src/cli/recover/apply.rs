@@ -17,13 +17,14 @@ use node_setup::text;
 use node_setup::tls::NodeTls;
 use node_setup::tls::identity::NodeName;
 use serde_json::json;
-use store::RocksDisk;
 use store::restore::{EpochPlan, NODE_LEAP, Survivor, SurvivorReport};
-use tally::epoch::{EpochCause, EpochRecord};
+use store::{LogId, RocksDisk};
+use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::ids::{NodeId, hex};
 
 use super::assessment::{RecoveryAssessment, assess, known, shown};
 use super::attachments::carry_over;
+use super::bad_entries::{self, EntryLimit, Selection};
 use super::plan::{cost, majority_lives, none_is_sound};
 use crate::cli::restore::{count_lost_attachments, lost_attachments_line, member, sessions_line};
 use crate::data;
@@ -54,20 +55,33 @@ pub(in crate::cli) struct Arguments {
     /// | Mengakhiri semua sesi dan rahasia SMS, setelah pembobolan; petugas lalu perlu kode baru
     #[arg(long)]
     end_sessions: bool,
+    #[command(flatten)]
+    selection: Selection,
+    #[command(flatten)]
+    limit: EntryLimit,
 }
 
 pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let directories: Vec<PathBuf> =
         std::iter::once(&arguments.from).chain(&arguments.survivor).cloned().collect();
-    let assessment = assess(&directories)?;
+    let mut assessment = assess(&directories)?;
+    let selected = assessment.best().map(|best| arguments.selection.resolve(best)).transpose()?;
+    let (last, omitted): (LogId, Omissions) = selected.unwrap_or_default();
+    // A majority that stops at an entry is of no use.
+    assessment.plan.majority_lives = assessment.plan.majority_lives
+        && omitted == Omissions::default()
+        && bad_entries::find(&assessment, arguments.limit)?.is_empty();
+    assessment.plan.acknowledged_may_be_lost |= omitted.dropped_through.is_some();
+    assessment.plan.kept = last;
     let survivor = choose_survivor(arguments, &directories, &assessment)?;
     let report = survivor.report();
     check_confirmation(arguments, report, &assessment)?;
     let settings = settings::load(&arguments.config, &[])?;
     let name = NodeTls::load(&settings.tls)?.name;
     check_certificate(&name, report)?;
-    let succession = succession(&settings, name, report, &assessment, arguments.end_sessions)?;
-    let made = store::restore::recover(&RocksDisk::new(&settings.node.data), survivor, &succession);
+    let succession = succession(&settings, name, report, &assessment, omitted, arguments.end_sessions)?;
+    let disk = RocksDisk::new(&settings.node.data);
+    let made = store::restore::recover(&disk, survivor, &succession, arguments.limit.work_max());
     let made = made.map_err(|error| data::refused(&error))?;
     let photos = carry_over_all(&directories, &settings.node.data)?;
     let attachments_lost = count_lost_attachments(&settings.node.data)?;
@@ -82,11 +96,18 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         "kept_through": assessment.plan.kept.index,
         "may_be_lost_after": assessment.plan.acknowledged_may_be_lost.then_some(assessment.plan.kept.index),
         "given_up": assessment.plan.missing, "must_rejoin": rejoin,
+        "skipped": succession.record.omitted.skipped, "dropped_through": succession.record.omitted.dropped_through,
     });
     output.answer(&value, || {
         let config = shown(&arguments.config);
         let mut lines = cost(&assessment);
         lines.push('\n');
+        for index in &succession.record.omitted.skipped {
+            lines += &text!(
+                "DILEWATI: entri {index}, beserta tanda terimanya jika ada\n",
+                "SKIPPED: entry {index}, with its receipts if it has any\n"
+            );
+        }
         lines += &lost_attachments_line(attachments_lost);
         lines += &sessions_line(arguments.end_sessions);
         lines.push_str(&text!(
@@ -96,8 +117,8 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         for node in &rejoin {
             lines.push('\n');
             lines.push_str(&text!(
-                "simpul {node}: hapus datanya, lalu rakit join; ia mendapat nomor baru",
-                "node {node}: delete its data, then rakit join; it gets a new number"
+                "simpul {node}: jalankan rakit join --again; datanya disisihkan, dan ia mendapat nomor baru",
+                "node {node}: run rakit join --again; that sets its data aside, and it gets a new number"
             ));
         }
         lines
@@ -128,7 +149,7 @@ fn choose_survivor<'a>(
     assessment: &'a RecoveryAssessment,
 ) -> Result<&'a Survivor<RocksDisk>, Failure> {
     if assessment.plan.majority_lives {
-        return Err(majority_lives());
+        return Err(majority_lives(assessment));
     }
     let best =
         assessment.plan.best.and_then(|place| directories.get(place).zip(assessment.survivors.get(place)));
@@ -192,6 +213,7 @@ fn succession(
     name: NodeName,
     report: &SurvivorReport,
     assessment: &RecoveryAssessment,
+    omitted: Omissions,
     end_sessions: bool,
 ) -> Result<EpochPlan, Failure> {
     let identity = data::identity(name, report.identity.epoch.saturating_add(1))?;
@@ -210,11 +232,12 @@ fn succession(
             cluster: report.identity.cluster,
             epoch: report.identity.epoch,
             node: NodeId(report.identity.node),
-            index: report.last.index,
-            term: report.last.term,
+            index: assessment.plan.kept.index,
+            term: assessment.plan.kept.term,
             committed: assessment.plan.committed.index,
             hash: report.hash,
             given_up: assessment.plan.missing.iter().copied().map(NodeId).collect(),
+            omitted,
         },
     })
 }

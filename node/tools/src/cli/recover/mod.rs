@@ -1,4 +1,5 @@
-//! `rakit recover`: uses the data of one surviving node to recover from the loss of a majority.
+//! `rakit recover`: uses the data of one surviving node to recover from the loss of a majority, or from a log
+//! entry that cannot be applied.
 //!
 //! Invariant: `plan` changes nothing. `apply` never changes the old data. It writes new data elsewhere, and only after
 //! the operator has listed the voters that are given up as lost.
@@ -6,6 +7,7 @@
 mod apply;
 mod assessment;
 pub(crate) mod attachments;
+mod bad_entries;
 mod plan;
 
 use std::path::PathBuf;
@@ -23,6 +25,8 @@ pub(super) enum Verb {
         /// | Direktori data simpul yang selamat dan sudah dihentikan; boleh berulang
         #[arg(value_name = "DIR", required = true)]
         dir: Vec<PathBuf>,
+        #[command(flatten)]
+        limit: bad_entries::EntryLimit,
     },
     /// Create a single-node cluster from the best survivor
     /// | Membuat klaster baru dengan satu simpul dari data yang terbaik
@@ -31,7 +35,7 @@ pub(super) enum Verb {
 
 pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
     match verb {
-        Verb::Plan { dir } => plan::run(dir, output),
+        Verb::Plan { dir, limit } => plan::run(dir, *limit, output),
         Verb::Apply(arguments) => apply::run(arguments, output),
     }
 }

@@ -7,23 +7,27 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::{Value, json};
 use store::RocksDisk;
-use store::restore::SurvivorReport;
+use store::restore::{BadEntry, SurvivorReport};
 use tally::ids::hex;
 
 use super::assessment::{RecoveryAssessment, assess, known, shown};
+use super::bad_entries::{self, EntryLimit};
 use crate::cli::restore::lost_attachments_line;
 use crate::data;
 
 /// Exits 5 if no survivor is usable, or if a majority is alive and no recovery is needed.
-pub(super) fn run(directories: &[PathBuf], output: &Output) -> Result<(), Failure> {
-    let assessment = assess(directories)?;
+pub(super) fn run(directories: &[PathBuf], limit: EntryLimit, output: &Output) -> Result<(), Failure> {
+    let mut assessment = assess(directories)?;
+    let bad = bad_entries::find(&assessment, limit)?;
+    // A majority that stops at an entry is of no use.
+    assessment.plan.majority_lives &= bad.is_empty();
     let disks: Vec<RocksDisk> = directories.iter().map(|directory| RocksDisk::new(directory)).collect();
     let attachments_lost = assessment.best().map(|best| best.lost_attachments(&disks)).transpose();
     let attachments_lost = attachments_lost.map_err(|error| data::refused(&error))?.flatten();
-    let value = describe(directories, &assessment, attachments_lost)?;
-    output.answer(&value, || assessment_text(directories, &assessment, attachments_lost));
+    let value = describe(directories, &assessment, &bad, attachments_lost)?;
+    output.answer(&value, || assessment_text(directories, &assessment, &bad, attachments_lost));
     if assessment.plan.majority_lives {
-        return Err(majority_lives());
+        return Err(majority_lives(&assessment));
     }
     if assessment.plan.best.is_none() {
         return Err(none_is_sound(&assessment));
@@ -31,14 +35,21 @@ pub(super) fn run(directories: &[PathBuf], output: &Output) -> Result<(), Failur
     Ok(())
 }
 
-pub(super) fn majority_lives() -> Failure {
+pub(super) fn majority_lives(assessment: &RecoveryAssessment) -> Failure {
+    let nodes = assessment.plan.startable.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     Failure::precondition(text!(
-        "mayoritas masih ada: jalankan simpul-simpul ini, tidak ada yang perlu dipulihkan",
-        "a majority is here: start these nodes, nothing is to be recovered"
+        "mayoritas masih ada: jalankan simpul {nodes}, tidak ada yang perlu dipulihkan; jika alamatnya berubah, ikuti docs/operating/new-addresses.md",
+        "a majority is here: start node {nodes}, nothing is to be recovered; if their addresses have changed, follow docs/operating/new-addresses.md"
     ))
 }
 
 pub(super) fn none_is_sound(assessment: &RecoveryAssessment) -> Failure {
+    if assessment.reports().any(|report| report.fence.as_ref().is_some_and(|fence| fence.lost_entries)) {
+        return Failure::precondition(text!(
+            "data ini kehilangan entri yang sudah diakuinya; pakai direktori simpul yang utuh, dan ikuti docs/operating/rolled-back.md",
+            "this data lost entries that it had acknowledged; use the directory of an intact node, and follow docs/operating/rolled-back.md"
+        ));
+    }
     let faults: Vec<&str> =
         assessment.reports().flat_map(|report| &report.faults).map(String::as_str).collect();
     let faults = faults.join("; ");
@@ -61,12 +72,14 @@ fn survivor(directory: &PathBuf, report: &SurvivorReport) -> Value {
         "log_time": api_contract::dto::text::time(report.log_time),
         "faults": report.faults,
         "state_only": report.state_only,
+        "fenced": report.fence.as_ref().map(|fence| &fence.reason),
     })
 }
 
 fn describe(
     directories: &[PathBuf],
     assessment: &RecoveryAssessment,
+    bad: &[BadEntry],
     attachments_lost: Option<u64>,
 ) -> Result<Value, Failure> {
     let plan = &assessment.plan;
@@ -86,6 +99,7 @@ fn describe(
         "unreachable": plan.missing,
         "best": plan.best.and_then(|place| directories.get(place)),
         "majority_lives": plan.majority_lives,
+        "bad_entries": bad.iter().map(bad_entries::describe).collect::<Vec<_>>(),
         "photos_lost": attachments_lost,
         "kept_through": plan.kept.index,
         "committed_through": plan.committed.index,
@@ -96,7 +110,7 @@ fn describe(
 /// Describes what the recovery keeps and what it may lose.
 pub(super) fn cost(assessment: &RecoveryAssessment) -> String {
     let plan = &assessment.plan;
-    let (kept, committed) = (plan.kept.index, plan.committed.index);
+    let (kept, committed) = (plan.kept.index, plan.committed.index.min(plan.kept.index));
     let mut lines = text!(
         "disimpan: semua sampai indeks {kept}; sampai {committed} diketahui telah disepakati",
         "kept: everything up to index {kept}; up to {committed} it is known to have been agreed on"
@@ -126,6 +140,7 @@ pub(super) fn cost(assessment: &RecoveryAssessment) -> String {
 fn assessment_text(
     directories: &[PathBuf],
     assessment: &RecoveryAssessment,
+    bad: &[BadEntry],
     attachments_lost: Option<u64>,
 ) -> String {
     let mut lines = String::new();
@@ -140,6 +155,9 @@ fn assessment_text(
         for fault in &report.faults {
             lines.extend(["  ", fault.as_str(), "\n"]);
         }
+        if let Some(fence) = &report.fence {
+            lines.extend(["  FENCED: ", fence.reason.as_str(), "\n"]);
+        }
         if report.state_only {
             lines += &text!(
                 "  keadaannya utuh sampai indeks {applied} dan dapat dipulihkan tanpa log\n",
@@ -151,6 +169,13 @@ fn assessment_text(
     let Some(report) = assessment.best().map(store::restore::Survivor::report) else { return lines };
     let (best, name) = (shown(best), &report.name);
     lines.push_str(&text!("terbaik: {best}\n", "best: {best}\n"));
+    if assessment.plan.histories_differ {
+        lines += &text!(
+            "riwayat simpul-simpul berbeda: jangan jalankan satu pun, dan pastikan mesin {best} tidak pernah dikembalikan ke salinan lama; lihat docs/operating/rolled-back.md\n",
+            "the nodes' histories differ: start none of them, and make sure that the machine of {best} was not put back to an older copy; see docs/operating/rolled-back.md\n"
+        );
+    }
+    lines += &bad_entries::lines(bad, assessment);
     lines.push_str(&cost(assessment));
     lines.extend([
         "\n",
@@ -163,6 +188,9 @@ fn assessment_text(
     }
     for node in &assessment.plan.missing {
         lines.extend([" --unreachable ", node.to_string().as_str()]);
+    }
+    for entry in bad {
+        lines.extend([" --skip ", entry.index.to_string().as_str()]);
     }
     lines.extend([" --name \"", name.as_str(), "\" --config FILE"]);
     lines

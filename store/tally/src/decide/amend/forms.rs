@@ -52,6 +52,7 @@ fn append(
 ) -> Result<Tally, Stop> {
     let Target { contest, station } = target;
     let place = edit.case.place;
+    draft.check_work()?;
     let last = draft.rows(edit.case).event(contest, station, tally.events)?;
     let leaf_index = last.ok_or(Contradiction::LastEvent)?.leaf_index;
     let (account, role) = match edit.caller {
@@ -107,7 +108,7 @@ pub(in crate::decide) fn reevaluate(
     }
     let target = Target { contest: contest.id, station: station.code };
     let after = append(edit, draft, target, EventKind::Reevaluation, after)?;
-    draft.sums.push(SumsChange::replace(target, Some(before), Some(&after), 1));
+    draft.change_sums(SumsChange::replace(target, Some(before), Some(&after), 1));
     draft.put(RowKey::Tally(contest.id, station.code), Row::Tally(after));
     Ok(())
 }
@@ -122,8 +123,8 @@ pub(super) fn set_aside(
     let Some(before) = edit.case.rows.tally(contest.id, station)? else { return Ok(None) };
     let target = Target { contest: contest.id, station };
     let after = append(edit, draft, target, EventKind::Withdrawal, before.clone())?;
-    draft.sums.push(SumsChange::replace(target, Some(before), None, 1));
-    draft.sums.push(SumsChange::Neighbour(target, None));
+    draft.change_sums(SumsChange::replace(target, Some(before), None, 1));
+    draft.change_sums(SumsChange::Neighbour(target, None));
     draft.delete(RowKey::Tally(contest.id, station));
     draft.put(RowKey::SetAside(contest.id, station), Row::SetAside(after.clone()));
     Ok(Some(after))
@@ -142,8 +143,8 @@ fn add_to_count(
     let known_events = edit.case.rows.set_aside(contest.id, station.code)?.map_or(0, |tally| tally.events);
     let after = append(edit, draft, target, kind, reevaluated(draft, contest, station, tally))?;
     let new_events = after.events.checked_sub(known_events).ok_or(Contradiction::Underflow)?;
-    draft.sums.push(SumsChange::replace(target, None, Some(&after), new_events));
-    draft.sums.push(SumsChange::Neighbour(
+    draft.change_sums(SumsChange::replace(target, None, Some(&after), new_events));
+    draft.change_sums(SumsChange::Neighbour(
         target,
         Some(NeighbourForm::of(station.code, &after.form, &after.digest)),
     ));
@@ -176,6 +177,7 @@ pub(super) fn relocate(
         return Err(Obstacle::ContestNotAtTarget(contest.id).into());
     }
     for sequence in 1..=tally.events {
+        draft.check_work()?;
         let event =
             draft.rows(edit.case).event(contest.id, from, sequence)?.ok_or(Contradiction::LastEvent)?.clone();
         // Reassign the photos to the new station code. Otherwise rule R26 would flag the station's own photos as

@@ -1,8 +1,8 @@
 //! Begins and ends a rehearsal (a trial run). Ending it removes its forms.
 //!
 //! Invariant: only rehearsal forms are removed. This holds because a rehearsal can begin only if no form exists, and no
-//! form is accepted while the removal runs. Each form is removed with all its rows, so the sums are right after every
-//! batch.
+//! form is accepted while the removal runs. A form leaves the sums together with its last row, so the sums are right
+//! after every batch. No batch is refused for its work, so the removal always ends.
 
 use alloc::collections::BTreeSet;
 
@@ -15,12 +15,18 @@ use crate::decide::tallying::Target;
 use crate::log::FeedPosition;
 use crate::outcome::Outcome;
 use crate::region::RegionCode;
-use crate::row::{Change, RowKey};
+use crate::row::{Change, Row, RowKey};
+use crate::station::Tally;
+use crate::work::{self, ITEM_WORK_MAX};
 
 use super::edit::{CHANGED, Edit, UNCHANGED};
 
 /// `EndRehearsal` scans the change feed for forms to remove. One command reads at most this many feed entries.
 const CLEARED_CHANGES_MAX: usize = 500;
+/// After this much work, a batch begins no other form.
+const BATCH_WORK_MAX: u64 = ITEM_WORK_MAX / 4;
+/// After this much work, a batch stops inside a form's history. That takes a history of thousands of events.
+const HISTORY_WORK_MAX: u64 = ITEM_WORK_MAX / 2;
 
 fn note(edit: Edit<'_>, draft: &mut Draft, running: bool) {
     draft.note(AuditEvent::Rehearsal { running, reason: edit.reason.unwrap_or_default().into() });
@@ -63,24 +69,44 @@ pub(super) fn end(edit: Edit<'_>, draft: &mut Draft) -> CommandResult {
         draft.ledger.leaves = 0;
         return Ok(Outcome::Defined { created: 0, changed: 0, unchanged: 0 });
     };
-    draft.ledger.master_data.rehearsal = Some(Rehearsal { cleared_index: Some(cleared.index), ..rehearsal });
-    let forms: BTreeSet<_> = feed.iter().map(|(_, change)| (change.contest, change.station)).collect();
-    for (contest, station) in &forms {
-        remove(edit, draft, Target { contest: *contest, station: *station })?;
+    let mut cleared_index = cleared.index;
+    let mut removed = BTreeSet::new();
+    for (position, Change { contest, station, .. }) in feed {
+        if removed.contains(&(contest, station)) {
+            continue;
+        }
+        if draft.exceeds(BATCH_WORK_MAX) || !remove(edit, draft, Target { contest, station }, position)? {
+            cleared_index = position.index;
+            break;
+        }
+        removed.insert((contest, station));
     }
-    let changed = u32::try_from(forms.len()).unwrap_or(u32::MAX);
+    draft.ledger.master_data.rehearsal = Some(Rehearsal { cleared_index: Some(cleared_index), ..rehearsal });
+    // Callers take 0 for the end, so a batch that removes only a part of one form reports 1.
+    let changed = u32::try_from(removed.len().max(1)).unwrap_or(u32::MAX);
     Ok(Outcome::Defined { created: 0, changed, unchanged: 0 })
 }
 
-/// Removes a form with its history, its complaints and the rows that publish its photos.
-fn remove(edit: Edit<'_>, draft: &mut Draft, target: Target) -> Result<(), Stop> {
+/// Removes a form with its history, its complaints and the rows that publish its photos. Returns false if only the
+/// newest events fit the budget. The feed entry `found_at` then stays, so that the next batch finds the form.
+fn remove(edit: Edit<'_>, draft: &mut Draft, target: Target, found_at: FeedPosition) -> Result<bool, Stop> {
     let rows = edit.case.rows;
     let Target { contest, station } = target;
     let counted = rows.tally(contest, station)?;
     let tally = counted.or(rows.set_aside(contest, station)?).ok_or(Contradiction::LastEvent)?;
+    let key =
+        if counted.is_some() { RowKey::Tally(contest, station) } else { RowKey::SetAside(contest, station) };
     let own = |change: &Change| (change.contest, change.station) == (contest, station);
-    for sequence in 1..=tally.events {
+    for sequence in (1..=tally.events).rev() {
+        if draft.exceeds(HISTORY_WORK_MAX) {
+            let rest = Tally { events: sequence, ..tally.clone() };
+            draft.change_sums(SumsChange::forget(target, None, tally.events - sequence));
+            draft.put(key, if counted.is_some() { Row::Tally(rest) } else { Row::SetAside(rest) });
+            return Ok(false);
+        }
         let event = rows.event(contest, station, sequence)?.ok_or(Contradiction::LastEvent)?;
+        // The event stays in memory until the decision ends.
+        draft.work += work::of_event(event);
         for id in &event.attachments {
             if rows.attachment(*id)?.is_some_and(own) {
                 draft.delete(RowKey::Attachment(*id));
@@ -88,22 +114,19 @@ fn remove(edit: Edit<'_>, draft: &mut Draft, target: Target) -> Result<(), Stop>
         }
         // Delete the change feed entry only if it has this station code. If the station was moved, the entries from
         // before the move have its former code.
-        if rows.change(event.index, event.item)?.is_some_and(own) {
+        let position = FeedPosition { index: event.index, item: event.item };
+        if position != found_at && rows.change(event.index, event.item)?.is_some_and(own) {
             draft.delete(RowKey::Change(event.index, event.item));
         }
         draft.delete(RowKey::Event(contest, station, sequence));
     }
+    draft.delete(RowKey::Change(found_at.index, found_at.item));
     if let Some(complaints) = rows.complaints(station, contest)? {
         (1..=complaints.all).for_each(|number| draft.delete(RowKey::Complaint(contest, station, number)));
         draft.delete(RowKey::Complaints(station, contest));
     }
-    draft
-        .sums
-        .extend([SumsChange::forget(target, counted, tally.events), SumsChange::Neighbour(target, None)]);
-    draft.delete(if counted.is_some() {
-        RowKey::Tally(contest, station)
-    } else {
-        RowKey::SetAside(contest, station)
-    });
-    Ok(())
+    draft.change_sums(SumsChange::forget(target, counted, tally.events));
+    draft.change_sums(SumsChange::Neighbour(target, None));
+    draft.delete(key);
+    Ok(true)
 }
