@@ -164,6 +164,7 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 	$(bin)/rakit-chaos snapshot
 	$(bin)/rakit-chaos snapshot --megabytes 256 --cuts 3
 	$(bin)/rakit-chaos backup
+	$(bin)/rakit-chaos bad-entry
 	for options in '--nodes 3' '--nodes 5' --bucket; do $(bin)/rakit-chaos drill $$options || exit 1; done
 	$(bin)/rakit-chaos live bucket --seconds 180
 	$(bin)/rakit-chaos log

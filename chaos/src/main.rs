@@ -13,7 +13,7 @@ mod verbs;
 use std::io::Write as _;
 use std::process::ExitCode;
 
-use chaos_live::{backup, crash, drill, flood, gaps, log, members, scenario, sms, snapshot};
+use chaos_live::{backup, bad_entry, crash, drill, flood, gaps, log, members, scenario, sms, snapshot};
 use clap::{Parser, Subcommand};
 
 use output::{print, print_stderr};
@@ -44,6 +44,8 @@ enum Verb {
     /// Back up and restore under load, then destroy a majority; the data loss must match what `rakit recover`
     /// announces.
     Backup(backup::Plan),
+    /// Stop all nodes at one log entry; `rakit recover` must name it, skip it and keep every form.
+    BadEntry(bad_entry::Plan),
     /// Use every feature, and follow each runbook under load; all users must be able to keep working.
     Drill(drill::Plan),
     /// Inject bugs into the transparency log; witnesses and `rakit verify` must notice each.
@@ -75,6 +77,9 @@ fn main() -> ExitCode {
         Verb::Crash(plan) => verbs::crash(&plan),
         Verb::Snapshot(plan) => code_of(&play(&plan, &plan.common, snapshot::run)),
         Verb::Backup(plan) => code_of(&play(&plan, &plan.common, backup::run)),
+        Verb::BadEntry(plan) => {
+            code_of(&plan.common.rakit().and_then(|rakit| bad_entry::run(&plan, rakit, &mut print_stderr)))
+        }
         Verb::Drill(plan) => {
             code_of(&plan.common.rakit().and_then(|rakit| drill::run(&plan, rakit, &mut print_stderr)))
         }

@@ -27,6 +27,13 @@ async fn backup_and_recovery_lose_no_write_silently() {
 }
 
 #[tokio::test]
+#[ignore = "needs the whole machine"]
+async fn recovery_skips_bad_entry_and_keeps_every_form() {
+    let ended = chaos(&["bad-entry"]).await.expect_code(0);
+    assert!(ended.stderr.contains("named and skipped"), "{ended:?}");
+}
+
+#[tokio::test]
 #[ignore = "needs the whole machine and clamd"]
 async fn user_credentials_stay_valid_after_each_runbook() {
     let ended = chaos(&["drill", "--writes", "20"]).await.expect_code(0);

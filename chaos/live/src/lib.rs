@@ -10,6 +10,7 @@
 
 mod arguments;
 pub mod backup;
+pub mod bad_entry;
 mod batches;
 mod bugs;
 mod checks;
