@@ -156,7 +156,8 @@ async fn backup_of_a_recovered_clone_does_not_displace_the_real_ones() {
     assert!(refused.stderr.contains("one of them is a clone"), "{refused:?}");
     for done in [verify(&dir).await, restore(&dir, &target, 20_000).await] {
         assert!(done.json()["backup"] == second && done.json()["forms"] == 1, "{done:?}");
-        assert!(done.stderr.contains(cloned.as_str().unwrap()), "{done:?}");
+        let warnings = done.stderr + &done.stdout;
+        assert!(warnings.contains(&format!("does not continue {}", cloned.as_str().unwrap())), "{warnings}");
     }
 }
 

@@ -6,7 +6,6 @@
 //! Invariant: backups are ordered by log time, and a backup counts against only those that it continues.
 
 use node_setup::failure::Failure;
-use node_setup::messages::print_error;
 use node_setup::text;
 use store::RocksDisk;
 use store::backup::{BackupDirectory, BackupManifest};
@@ -103,17 +102,18 @@ impl Catalog {
         heads.map(|head| head.id.as_str()).collect()
     }
 
-    /// Warns about each history but that of the newest backup.
-    pub(super) fn warn_of_other_histories(&self) {
-        let Some(newest) = self.newest() else { return };
-        for Entry { id, position } in self.heads().filter(|head| head.id != newest) {
-            let Some(Position { epoch, log_time, revisions, .. }) = position else { continue };
-            let time = api_contract::dto::text::time(*log_time);
-            print_error(&text!(
+    /// A warning for each history but that of the newest backup.
+    pub(super) fn other_histories(&self) -> Vec<String> {
+        let warning = |Entry { id, position }: &Entry| {
+            let newest = self.newest().filter(|newest| newest != id)?;
+            let Position { epoch, log_time, revisions, .. } = (*position)?;
+            let time = api_contract::dto::text::time(log_time);
+            Some(text!(
                 "peringatan: cadangan terbaru, {newest}, bukan lanjutan dari {id} (epoch {epoch}, {time}, {revisions} revisi); bila yang terbaru berasal dari klon, pilih yang lain dengan --id",
                 "warning: the newest backup, {newest}, does not continue {id} (epoch {epoch}, {time}, {revisions} revisions); if the newest is from a clone, choose the other with --id"
-            ));
-        }
+            ))
+        };
+        self.heads().filter_map(warning).collect()
     }
 
     /// A stored backup which shows that `offered` is from a clone. `began` is the start of the offered epoch, if known.

@@ -41,28 +41,21 @@ pub(super) fn intact(directory: &BackupDirectory<RocksDisk>) -> Result<Vec<Strin
     Ok(intact)
 }
 
-/// The manifest of the named backup, or of the newest.
+/// The manifest of the backup `id`. Fails if `id` is `None` or names no backup.
 pub(super) fn manifest(
     directory: &BackupDirectory<RocksDisk>,
     dir: &Path,
     id: Option<&str>,
 ) -> Result<BackupManifest, Failure> {
     let ids = directory.list().map_err(|error| data::refused(&error))?;
-    let wanted = if let Some(id) = id {
-        Some(id.to_owned())
-    } else {
-        let catalog = Catalog::read(directory)?;
-        catalog.warn_of_other_histories();
-        catalog.newest().map(str::to_owned)
-    };
-    let Some(id) = wanted.filter(|id| ids.contains(id)) else {
+    let Some(id) = id.filter(|id| ids.iter().any(|stored| stored == id)) else {
         let shown = dir.display();
         return Err(Failure::precondition(text!(
             "{shown}: tidak ada cadangan seperti itu",
             "{shown}: there is no such backup"
         )));
     };
-    directory.manifest(&id).map_err(|error| {
+    directory.manifest(id).map_err(|error| {
         Failure::failed(text!(
             "{error}; ambil cadangan baru, atau pilih yang lain dari `rakit backup list` dengan --id",
             "{error}; take a new backup, or choose another from `rakit backup list` with --id"
@@ -70,11 +63,27 @@ pub(super) fn manifest(
     })
 }
 
-/// Checks every byte and row of a backup, without changing it.
+/// Checks every byte and row of the named backup, or of the newest, without changing it. Prints a warning if the newest
+/// may be from a clone.
 pub fn check(place: &mut Place, id: Option<&str>) -> Result<BackupCheck, Failure> {
+    check_with(place, id, print_error)
+}
+
+/// Like [`check`], but passes that warning to `warn`.
+pub(super) fn check_with(
+    place: &mut Place,
+    id: Option<&str>,
+    mut warn: impl FnMut(&str),
+) -> Result<BackupCheck, Failure> {
     block_on(place.fetch_manifests())?;
     let directory = place.open()?;
-    let manifest = manifest(&directory, place.dir(), id)?;
+    let catalog = Catalog::read(&directory)?;
+    if id.is_none() {
+        for warning in catalog.other_histories() {
+            warn(&warning);
+        }
+    }
+    let manifest = manifest(&directory, place.dir(), id.or(catalog.newest()))?;
     block_on(place.fetch_objects(&manifest, Archived::Fail, None))?;
     let faults = directory.faults(&manifest).map_err(|error| Failure::failed(error.to_string()))?;
     if !faults.is_empty() {

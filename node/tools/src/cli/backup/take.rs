@@ -55,7 +55,9 @@ pub(super) fn run(
         let photo_bucket = if photos.is_some() { source.photo_bucket().await } else { None };
         Ok((source.fetch(place, &mut directory, backup).await?, photo_bucket))
     })?;
-    Catalog::read(&directory)?.warn_of_other_histories();
+    for warning in Catalog::read(&directory)?.other_histories() {
+        output.note(&warning);
+    }
     // Copy the state first and the attachments second, so that every attachment that the state references is on disk.
     let photos = photos.map(|data| super::attachments::back_up(data, place, output)).transpose()?;
     let (id, size, time) = (&manifest.id, manifest.size(), api_contract::dto::text::time(manifest.log_time));

@@ -7,12 +7,12 @@ use serde_json::{Value, json};
 use store::backup::VerifiedBackup;
 use tally::ids::hex;
 
-use super::check::check;
+use super::check::check_with;
 use super::place::Place;
 
 /// Verifies a backup. If a file or row is damaged, the command names it and exits with status 1.
 pub(super) fn run(place: &mut Place, id: Option<&str>, output: &Output) -> Result<(), Failure> {
-    let checked = check(place, id)?;
+    let checked = check_with(place, id, |warning| output.note(warning))?;
     let photos = super::attachments::for_all(place, super::attachments::verify)?;
     if photos == 0 {
         output.note(&text!(
@@ -20,13 +20,13 @@ pub(super) fn run(place: &mut Place, id: Option<&str>, output: &Output) -> Resul
             "this backup has no photos: those on nodes need `backup --photos`, and those in a bucket are in no backup"
         ));
     }
-    let value = describe(&checked.verified, photos);
+    let value = describe(&checked.verified, photos, &output.notes());
     output
         .answer(&value, || summary_line(&checked.verified) + &text!(", {photos} foto", ", {photos} photos"));
     Ok(())
 }
 
-fn describe(verified: &VerifiedBackup, photos: u64) -> Value {
+fn describe(verified: &VerifiedBackup, photos: u64, notes: &[String]) -> Value {
     let manifest = &verified.manifest;
     let applied = manifest.meta.applied.unwrap_or_default();
     json!({
@@ -46,6 +46,7 @@ fn describe(verified: &VerifiedBackup, photos: u64) -> Value {
         "bytes": manifest.size(),
         "state_hash": hex(&verified.sums.state.to_be_bytes()),
         "content_hash": hex(&verified.sums.content.to_be_bytes()),
+        "notes": notes,
     })
 }
 
