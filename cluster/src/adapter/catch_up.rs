@@ -12,7 +12,7 @@ use openraft::errors::RPCError;
 use openraft::raft::{AppendEntriesRequest, AppendError, SnapshotResponse};
 use store::{Engine, Log, LogId};
 
-use super::log_store::LogStore;
+use super::log_store::LogReader;
 use crate::rpc::append::{self, Session};
 use crate::types::{RaftVote, TypeConfig, raft_log_id};
 
@@ -33,7 +33,8 @@ pub(super) async fn send<E: Engine>(
     // this leader.
     loop {
         progressed(previous.index);
-        let entries = LogStore(log.clone()).limited_get_log_entries(previous.index + 1, last.index + 1).await;
+        let entries =
+            LogReader(log.clone()).limited_get_log_entries(previous.index + 1, last.index + 1).await;
         let Ok(entries) = entries else { return Ok(None) };
         let through = match (entries.first(), entries.last()) {
             (Some(first), Some(through)) if first.log_id.index == previous.index + 1 => through.log_id,

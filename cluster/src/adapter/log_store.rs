@@ -8,7 +8,7 @@ use std::ops::{Bound, RangeBounds};
 
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
-use store::{Engine, FlushCallback, Log, LogId};
+use store::{Engine, FlushCallback, Log, LogId, Machine, StoreError};
 use tokio::sync::oneshot;
 
 use super::entry::{raft_entry, store_entry};
@@ -17,9 +17,15 @@ use crate::types::{
     RaftEntry, RaftLogId, RaftVote, TypeConfig, raft_log_id, raft_vote, store_log_id, store_vote,
 };
 
-pub(crate) struct LogStore<E: Engine>(pub(crate) Log<E>);
+pub(crate) struct LogStore<E: Engine> {
+    pub(crate) log: Log<E>,
+    /// Keeps the fence, if Raft is about to break this node's history.
+    pub(crate) machine: Machine<E>,
+}
 
-impl<E: Engine> LogStore<E> {
+pub(crate) struct LogReader<E: Engine>(pub(crate) Log<E>);
+
+impl<E: Engine> LogReader<E> {
     fn read(&self, first: u64, end: u64, bytes_max: usize) -> io::Result<Vec<RaftEntry>> {
         if first >= end {
             return Ok(Vec::new());
@@ -40,7 +46,7 @@ fn flush_waiter() -> (FlushCallback, impl Future<Output = io::Result<()>>) {
     (flushed, wait)
 }
 
-impl<E: Engine> RaftLogReader<TypeConfig> for LogStore<E> {
+impl<E: Engine> RaftLogReader<TypeConfig> for LogReader<E> {
     async fn try_get_log_entries<R: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: R,
@@ -68,41 +74,45 @@ impl<E: Engine> RaftLogReader<TypeConfig> for LogStore<E> {
 }
 
 impl<E: Engine> RaftLogStorage<TypeConfig> for LogStore<E> {
-    type LogReader = Self;
+    type LogReader = LogReader<E>;
 
     async fn get_log_state(&mut self) -> io::Result<LogState<TypeConfig>> {
-        let state = self.0.state();
+        let state = self.log.state();
         Ok(LogState {
             last_purged_log_id: state.purged.map(raft_log_id),
             last_log_id: state.last.map(raft_log_id),
         })
     }
 
-    async fn get_log_reader(&mut self) -> Self {
-        Self(self.0.clone())
+    async fn get_log_reader(&mut self) -> LogReader<E> {
+        LogReader(self.log.clone())
     }
 
     async fn save_vote(&mut self, vote: &RaftVote) -> io::Result<()> {
         let (flushed, wait) = flush_waiter();
-        self.0.save_vote(store_vote(vote), flushed).map_err(io::Error::other)?;
+        self.log.save_vote(store_vote(vote), flushed).map_err(io::Error::other)?;
         wait.await
     }
 
     async fn save_committed(&mut self, committed: Option<RaftLogId>) -> io::Result<()> {
         let committed = committed.map(store_log_id);
         // openraft keeps an earlier leader's commit position, and assumes that every later leader has that entry.
-        if let Some((lost, _)) = committed.zip(self.0.state().last).filter(|(id, last)| id.contradicts(*last))
+        if let Some((lost, _)) =
+            committed.zip(self.log.state().last).filter(|(id, last)| id.contradicts(*last))
         {
-            return Err(io::Error::other(format!(
-                "entry {} was committed, and the new leader lacks it: follow docs/operating/rolled-back.md",
+            let reason = format!(
+                "entry {} was committed, and the new leader lacks it: keep this data, stop all nodes, and follow \
+                 docs/operating/rolled-back.md",
                 lost.index
-            )));
+            );
+            self.machine.set_fence(&reason);
+            return Err(io::Error::other(reason));
         }
-        self.0.save_committed(committed).map_err(io::Error::other)
+        self.log.save_committed(committed).map_err(io::Error::other)
     }
 
     async fn read_committed(&mut self) -> io::Result<Option<RaftLogId>> {
-        Ok(self.0.committed().map_err(io::Error::other)?.map(raft_log_id))
+        Ok(self.log.committed().map_err(io::Error::other)?.map(raft_log_id))
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<TypeConfig>) -> io::Result<()>
@@ -111,16 +121,20 @@ impl<E: Engine> RaftLogStorage<TypeConfig> for LogStore<E> {
         I::IntoIter: OptionalSend,
     {
         let entries = entries.into_iter().map(store_entry).collect();
-        self.0.append(entries, Box::new(|result| callback.io_completed(result))).map_err(io::Error::other)
+        self.log.append(entries, Box::new(|result| callback.io_completed(result))).map_err(io::Error::other)
     }
 
     async fn truncate_after(&mut self, last_log_id: Option<RaftLogId>) -> io::Result<()> {
         let (flushed, wait) = flush_waiter();
-        self.0.truncate_after(last_log_id.map(store_log_id), flushed).map_err(io::Error::other)?;
+        let truncated = self.log.truncate_after(last_log_id.map(store_log_id), flushed);
+        if let Err(error @ StoreError::HistoryDiffers { .. }) = &truncated {
+            self.machine.set_fence(&error.to_string());
+        }
+        truncated.map_err(io::Error::other)?;
         wait.await
     }
 
     async fn purge(&mut self, log_id: RaftLogId) -> io::Result<()> {
-        self.0.purge(store_log_id(log_id)).map_err(io::Error::other)
+        self.log.purge(store_log_id(log_id)).map_err(io::Error::other)
     }
 }

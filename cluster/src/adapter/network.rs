@@ -22,7 +22,7 @@ use store::{Engine, Log, Machine};
 use tokio::sync::oneshot;
 
 use super::catch_up;
-use super::snapshot::{Snapshot, SnapshotData, stored_membership};
+use super::snapshot::{SNAPSHOT_RETRY, Snapshot, SnapshotData, stored_membership};
 use crate::dial::Purpose;
 use crate::followers::Followers;
 use crate::freshness::Freshness;
@@ -132,7 +132,11 @@ impl<E: Engine> Client<E> {
         let unreachable = |why: String| failed(PeerError::Unreachable(why));
         let handle = match data {
             SnapshotData::Built(handle) => handle,
-            SnapshotData::Missing(why) => return Err(unreachable(why)),
+            SnapshotData::Missing(why) => {
+                // openraft asks for the snapshot again as soon as this call fails, and applying waits for each build.
+                runtime::sleep(SNAPSHOT_RETRY).await;
+                return Err(unreachable(why));
+            }
             SnapshotData::Received(_) => {
                 return Err(unreachable("the snapshot is not installed here".into()));
             }

@@ -3,6 +3,7 @@
 //! Invariant: only complete local snapshots are sent. Only completely received and verified snapshots are installed.
 
 use std::io;
+use std::time::Duration;
 
 use openraft::RaftSnapshotBuilder;
 use openraft::type_config::TypeConfigExt as _;
@@ -12,6 +13,9 @@ use tally::units;
 use crate::rpc::wire::{self, WireError};
 use crate::settings::SNAPSHOT_CHUNK_BYTES;
 use crate::types::{RaftMembership, RaftSnapshotMeta, RaftStoredMembership, TypeConfig, raft_log_id};
+
+/// Pause after a snapshot could not be built. An attempt can read the whole state before it fails.
+pub(crate) const SNAPSHOT_RETRY: Duration = Duration::from_secs(30);
 
 pub(crate) enum SnapshotData<E: Engine> {
     /// A snapshot that this node built to send to a peer.

@@ -69,7 +69,7 @@ impl<E: Engine> Cluster<E> {
             machine: machine.clone(),
             log: log.clone(),
         };
-        let log_store = LogStore(log.clone());
+        let log_store = LogStore { log: log.clone(), machine: machine.clone() };
         let state = StateMachine { worker, log: log.clone() };
         let raft = Raft::new(settings.node.0, raft_config, network, log_store, state).await;
         let raft = raft.map_err(storage)?;

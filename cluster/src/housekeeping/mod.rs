@@ -18,6 +18,7 @@ use tally::query::StateQueries as _;
 
 use self::retention::Marks;
 use crate::adapter::RaftHandle;
+use crate::adapter::snapshot::SNAPSHOT_RETRY;
 use crate::error::OperateError;
 use crate::local::LocalNode;
 use crate::rpc::transfers::Transfers;
@@ -35,8 +36,6 @@ const FLUSH_INTERVAL: Duration = Duration::from_secs(10);
 const ROUND: Duration = Duration::from_secs(1);
 const NOTES_PER_ROUND: u32 = 20;
 const SNAPSHOT_DEADLINE: Duration = Duration::from_mins(10);
-/// Pause after a snapshot could not be built. An attempt can read the whole state before it fails.
-const SNAPSHOT_RETRY: Duration = Duration::from_secs(30);
 
 /// Decides when to flush, snapshot and purge.
 pub(crate) struct Housekeeping<E: Engine> {

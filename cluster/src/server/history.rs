@@ -29,7 +29,7 @@ pub(super) fn check<E: Engine>(
         return Ok(());
     }
     let differs = |index, evidence| Err(StoreError::HistoryDiffers { index, evidence });
-    // A restarted leader's vote is not committed, but its entries show that it was elected.
+    // Entries of a term prove an election too, even if the vote was saved without that mark.
     let was_elected = own.committed || last_term == Some(own.term);
     if sender.term == own.term && sender.node != own.node && sender.committed && was_elected {
         return differs(committed.index, "another leader was elected in the same term");

@@ -38,6 +38,12 @@ async fn roll_back_majority(world: &mut World<MemoryDisk>, elect: bool) -> (u64,
 }
 
 async fn assert_stops_with_its_log(world: &World<MemoryDisk>, intact: u64, committed: &[LogEntry]) {
+    // With the higher term, the intact node could win the next election, and the other two would stop instead.
+    let term = committed.last().unwrap().id.term;
+    let mut leader = world.leader().await;
+    while world.node(leader).status().term < term {
+        leader = world.node(leader).transfer(None).await.unwrap().0;
+    }
     let node = world.start(settings(intact)).await;
     until("it ends", || node.failure().is_some()).await;
     assert!(node.failure().unwrap().contains("keep its data"), "{:?}", node.failure());

@@ -79,8 +79,8 @@ where
         let (guard, disk) = (self.0)();
         let (log, machine) =
             store::create_on(&disk, &identity(&settings(1)), store::Options::default()).unwrap();
-        let worker = ApplyWorker::new(machine, false).unwrap();
-        Ok((guard, LogStore(log.clone()), Gapless(StateMachine { worker, log })))
+        let worker = ApplyWorker::new(machine.clone(), false).unwrap();
+        Ok((guard, LogStore { log: log.clone(), machine }, Gapless(StateMachine { worker, log })))
     }
 }
 

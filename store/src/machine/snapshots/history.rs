@@ -30,7 +30,7 @@ pub(super) fn check<E: Engine, R: Reader>(
     let Ok(Some(log)) = own.log() else { return Ok(()) };
     // The end of a rehearsal removes its events.
     let has_same_feed = read_ledger(received)?.is_some_and(|ledger| log.has_feed_of(&ledger));
-    if !has_same_feed || log.last.index > last.index {
+    if (log.name.rehearsal.is_some() && !has_same_feed) || log.last.index > last.index {
         return Ok(());
     }
     let Ok(Some(newest)) = event_at(log.last, |key| own.row(key)) else { return Ok(()) };

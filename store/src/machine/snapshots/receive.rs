@@ -196,7 +196,13 @@ impl<E: Engine> IncomingSnapshot<E> {
         if recompute(&engine)? != kept {
             return refused("its rows do not have the hash it states");
         }
-        found.applied.map_or(Ok(()), |last| history::check(&self.machine.view(), &engine, last))
+        match found.applied.map_or(Ok(()), |last| history::check(&self.machine.view(), &engine, last)) {
+            // Either state may be the wrong one. Keep this one, but do not blame the other nodes.
+            Err(StoreError::HistoryDiffers { .. }) if self.machine.is_quarantined() => {
+                refused("it does not continue this node's quarantined state")
+            }
+            checked => checked,
+        }
     }
 
     /// Keeps an unchanged copy of the snapshot, which this node can send to its peers.
