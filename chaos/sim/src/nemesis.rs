@@ -266,7 +266,7 @@ fn draw(rng: &mut Rng) -> Fault {
 }
 
 fn jump_ms(rng: &mut Rng) -> i64 {
-    const JUMPS_MS: [i64; 6] = [-86_400_000, -3_600_000, -5_000, 5_000, 3_600_000, 86_400_000];
+    const JUMPS_MS: [i64; 6] = [-86_400_000, -300_000, -5_000, 5_000, 300_000, 86_400_000];
     rng.pick(&JUMPS_MS).copied().unwrap_or(5_000)
 }
 

@@ -6,25 +6,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use chaos_checkers::acknowledged::{WriteId, WriteRecord};
 use chaos_checkers::rng::Rng;
 use store::{LogId, open_on};
 
 use super::moment::sleep_ms;
 use super::node::{Node, Site};
-use super::run::{Summary, held};
-use super::world::World;
+use super::watch::{Writes, held};
+use super::world::{ROLLBACK_CHECKER, World};
 
-pub(super) const CHECKER: &str = "rollback";
 /// Time for the nodes to elect, to catch up, and to compare their states after the next hash point.
 const SETTLE_MS: u64 = 20_000;
 /// A node serves as healthy if a leader has confirmed its state within this time.
 const CONFIRMED_MS_MAX: i64 = 2_000;
-
-type Writes = Vec<(WriteId, WriteRecord)>;
-
-/// The committed writes on each disk that was not put back, at the time of the fault.
-pub(super) type KeptWrites = BTreeMap<u64, Writes>;
 
 /// Copies the disks of one node or of a majority, and puts the copies back after `age_ms`. The other nodes are then down
 /// for `others_down_ms`.
@@ -37,7 +30,7 @@ pub(super) async fn inject(world: &World, majority: bool, age_ms: u64, others_do
     for site in others {
         match committed_writes(site) {
             Ok(writes) => drop(world.kept_writes.lock().insert(site.id, writes)),
-            Err(error) => world.report_violation(CHECKER, &format!("node {}: {error}", site.id)),
+            Err(error) => world.report_violation(ROLLBACK_CHECKER, &format!("node {}: {error}", site.id)),
         }
     }
     let others = if others_down_ms > 0 { others } else { &[] };
@@ -78,8 +71,8 @@ fn is_healthy(node: &Node) -> bool {
         && (0..=CONFIRMED_MS_MAX).contains(&cluster.leader_age_ms())
 }
 
-/// Ends the faults and the clients, and runs the final checks.
-pub(super) async fn finish(world: &World) -> Summary {
+/// Ends the faults and the clients, and runs the final checks. Returns figures about the run's end.
+pub(super) async fn finish(world: &World) -> BTreeMap<&'static str, u64> {
     world.heal().await;
     sleep_ms(SETTLE_MS / 4).await;
     world.finish();
@@ -90,7 +83,7 @@ pub(super) async fn finish(world: &World) -> Summary {
     for ((one, its_writes), (other, others_writes)) in served.iter().zip(served.iter().skip(1)) {
         if its_writes != others_writes {
             let what = format!("nodes {one} and {other} serve as healthy, with different writes");
-            world.report_violation(CHECKER, &what);
+            world.report_violation(ROLLBACK_CHECKER, &what);
         }
     }
 
@@ -100,7 +93,7 @@ pub(super) async fn finish(world: &World) -> Summary {
         let lost = committed_writes(&site).map(|now| before.iter().filter(|old| !now.contains(old)).count());
         if lost != Ok(0) {
             let what = format!("node {} was not put back, and lost committed writes: {lost:?}", site.id);
-            world.report_violation(CHECKER, &what);
+            world.report_violation(ROLLBACK_CHECKER, &what);
         }
     }
 
@@ -117,6 +110,5 @@ pub(super) async fn finish(world: &World) -> Summary {
         ("quarantined", quarantined),
         ("kept-writes", kept.values().map(Vec::len).sum()),
     ];
-    let numbers = counts.into_iter().map(|(name, count)| (name, count as u64)).collect();
-    Summary { numbers, ..Summary::default() }
+    counts.into_iter().map(|(name, count)| (name, count as u64)).collect()
 }

@@ -8,12 +8,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
-use chaos_checkers::acknowledged::{self, WriteId, WriteRecord};
+use chaos_checkers::acknowledged;
 use chaos_checkers::linearizability::{Linearizability, check};
 use chaos_checkers::{exactly_once, liveness};
-use store::{MemoryEngine, View};
 use tally::command::{Command, Item, Principal};
-use tally::query::StateQueries as _;
 use tokio::runtime::Builder;
 
 use super::bugs::InjectedBug;
@@ -29,6 +27,7 @@ use super::readings;
 use super::releases::raise_level;
 use super::rollback;
 use super::violations::Violations;
+use super::watch::held;
 use super::workload::{self, retry};
 use super::world::World;
 
@@ -100,9 +99,9 @@ async fn play(plan: Plan, bug: Option<InjectedBug>, violations: Violations) -> S
     let clients = workload::start(&world).into_iter().chain(staff);
     let fault_counts = inject_all(Arc::clone(&world), plan).await;
     if rolls_back {
-        let checked = rollback::finish(&world).await;
+        let numbers = rollback::finish(&world).await;
         let (trace, events) = world.trace.sum();
-        return Summary { trace, events, virtual_ms: now_ms(), fault_counts, ..checked };
+        return Summary { trace, events, virtual_ms: now_ms(), fault_counts, numbers, ..Summary::default() };
     }
     let healed_ms = heal(&world).await;
     world.finish();
@@ -197,21 +196,6 @@ async fn caught_up(world: &World, patience_ms: u64) -> Option<u64> {
         }
     }
     None
-}
-
-/// The writes in a node's state, each with its value, ordered by station and revision.
-pub(super) fn held(view: &View<MemoryEngine>) -> Result<Vec<(WriteId, WriteRecord)>, String> {
-    let contest = country::contest().ok_or("no contest")?;
-    let mut found = Vec::new();
-    for at in 0..country::STATIONS {
-        let station = country::station(at).ok_or("no station")?;
-        for event in view.events(&contest, station).map_err(|error| error.to_string())? {
-            let Some(form) = &event.form else { continue };
-            let written = WriteRecord { value: country::number_of(form), index: event.index };
-            found.push(((at, event.revision), written));
-        }
-    }
-    Ok(found)
 }
 
 /// Runs the final checks. Returns the number of stations whose linearizability could not be decided.

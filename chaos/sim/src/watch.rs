@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use chaos_checkers::Violation;
+use chaos_checkers::acknowledged::{WriteId, WriteRecord};
 use chaos_checkers::agreement::{Agreement, EntryDigest};
 use chaos_checkers::equality::States;
 use chaos_checkers::level::Levels;
@@ -119,6 +120,23 @@ impl Watch {
         }
         Ok(())
     }
+}
+
+pub(super) type Writes = Vec<(WriteId, WriteRecord)>;
+
+/// The writes in a node's state, each with its value, ordered by station and revision.
+pub(super) fn held(view: &View<MemoryEngine>) -> Result<Writes, String> {
+    let contest = country::contest().ok_or("no contest")?;
+    let mut found = Vec::new();
+    for at in 0..country::STATIONS {
+        let station = country::station(at).ok_or("no station")?;
+        for event in view.events(&contest, station).map_err(|error| error.to_string())? {
+            let Some(form) = &event.form else { continue };
+            let written = WriteRecord { value: country::number_of(form), index: event.index };
+            found.push(((at, event.revision), written));
+        }
+    }
+    Ok(found)
 }
 
 /// Checks that the stored sums of each region equal the sums of its stations' forms.

@@ -21,11 +21,11 @@ use super::moment::sleep_ms;
 use super::nemesis::Plan;
 use super::network::Network;
 use super::node::{LEVEL_NEW, Node, Site};
-use super::rollback::{self, KeptWrites};
 use super::trace::{Kind, Trace};
 use super::violations::Violations;
-use super::watch::Watch;
+use super::watch::{Watch, Writes};
 
+pub(super) const ROLLBACK_CHECKER: &str = "rollback";
 /// Interval for polling for exited nodes.
 const ROUND_MS: u64 = 50;
 /// The simulated service manager's restart delay.
@@ -40,7 +40,8 @@ pub(super) struct World {
     pub(super) history: Mutex<History>,
     pub(super) watch: Mutex<Watch>,
     pub(super) violations: Violations,
-    pub(super) kept_writes: Mutex<KeptWrites>,
+    /// The committed writes on each disk that was not put back, at the time of that fault.
+    pub(super) kept_writes: Mutex<BTreeMap<u64, Writes>>,
     /// Whether the plan puts disks back. The promises that the usual checkers test do not hold then.
     rolls_back: bool,
     sites: Mutex<BTreeMap<u64, Site>>,
@@ -136,7 +137,7 @@ impl World {
     }
 
     pub(super) fn report_violation(&self, checker: &'static str, what: &str) {
-        if !self.rolls_back || checker == rollback::CHECKER {
+        if !self.rolls_back || checker == ROLLBACK_CHECKER {
             self.violations.add(checker, what);
         }
     }

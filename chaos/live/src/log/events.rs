@@ -98,12 +98,18 @@ async fn minute(fleet: &Fleet, name: &str) -> Option<String> {
 
 /// Sets all clocks ahead, and waits until the timestamps of Raft entries catch up. Each entry can advance the timestamp
 /// by at most `LOG_TIME_STEP_MS_MAX`.
-async fn pass_time(fleet: &Fleet, time_ms: u64) -> Result<(), RunError> {
-    let node = fleet.public(0)?;
-    let before = node.status().await.map_err(violation)?.value.index;
+async fn pass_time(fleet: &mut Fleet, time_ms: u64) -> Result<(), RunError> {
+    let before = fleet.public(0)?.status().await.map_err(violation)?.value.index;
     let wanted = before.saturating_add(time_ms.div_ceil(LOG_TIME_STEP_MS_MAX));
     let ahead_s = i64::try_from((time_ms + LOG_TIME_STEP_MS_MAX) / 1_000).map_err(harness)?;
-    fleet.members().into_iter().try_for_each(|place| fleet.set_clock(place, ahead_s))?;
+    // A running node does not follow such a step.
+    let members = fleet.members();
+    for &place in &members {
+        fleet.kill(place);
+        fleet.set_clock(place, ahead_s)?;
+    }
+    fleet.start(&members).await?;
+    let node = fleet.public(0)?;
     let followed = async || (node.status().await.ok()?.value.index >= wanted).then_some(());
     poll_every(PACE, PATIENCE * 3, followed)
         .await
@@ -120,7 +126,7 @@ pub(super) async fn offline_witness(stage: &mut Stage<'_>, history: &History, ho
         environment.iter().filter(|(name, _)| name == "LD_PRELOAD" || name.starts_with("RAKIT_CHAOS"));
     online.environment = clock.cloned().collect();
     offline.environment.clone_from(&online.environment);
-    pass_time(&stage.fleet, absence_ms).await?;
+    pass_time(&mut stage.fleet, absence_ms).await?;
     sign_in(&stage.officers).await?;
     grow(stage, WRITES_LATER).await?;
 

@@ -20,8 +20,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Longest wait for one round of checks on the surviving node. A timeout is not an error here, because the checks
 /// themselves report missing answers.
 const VISIT_MAX: Duration = Duration::from_secs(40);
-/// The clock offset, larger than any node tolerates.
-const SKEW_SECONDS: i64 = 600;
+/// The clock offset: larger than any node tolerates, and small enough for a running node to follow.
+const SKEW_SECONDS: i64 = 300;
 
 /// For a quick restart, the planned downtime is divided by this number, so that the killed node is back before the
 /// other nodes notice.
