@@ -140,9 +140,11 @@ impl Draft {
             .and_then(|row| if let Some(Row::Change(change)) = row.as_deref() { Some(*change) } else { None })
     }
 
-    /// All drafted entries of the change feed.
-    pub(super) fn changes(&self) -> impl Iterator<Item = (FeedPosition, Change)> {
-        self.rows.iter().filter_map(|(key, row)| Change::in_feed(key, row.as_deref()?))
+    /// The drafted entries of the change feed at log index `index`. The end of a rehearsal rewrites older entries,
+    /// which are not new events.
+    pub(super) fn changes(&self, index: u64) -> impl Iterator<Item = (FeedPosition, Change)> {
+        let drafted = self.rows.iter().filter_map(|(key, row)| Change::in_feed(key, row.as_deref()?));
+        drafted.filter(move |(position, _)| position.index == index)
     }
 
     pub(super) fn commit(self, state: &mut dyn State, index: u64) -> Result<(), DecideError> {

@@ -73,7 +73,7 @@ pub fn decide(
     item: &Item,
 ) -> Result<Answer, DecideError> {
     let (draft, answer) = draft_decision(Reader::new(state).rows(), place, header, item)?;
-    let last_item = draft.changes().map(|(position, _)| position.item).fold(place.item, u16::max);
+    let last_item = draft.changes(place.index).map(|(position, _)| position.item).fold(place.item, u16::max);
     place.item = last_item.checked_add(1).ok_or(Contradiction::Overflow)?;
     place.work += draft.work;
     draft.commit(state, place.index)?;

@@ -1,19 +1,62 @@
 //! The budget of work: for an entry, for an item, and for the end of a rehearsal.
 
 use alloc::format;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::amendment::{Amendment, Obstacle};
 use crate::command::{Command, Item, REASON_BYTES_MAX};
+use crate::contest::Contest;
+use crate::election::Catalog;
+use crate::ids::ContestId;
 use crate::outcome::{Outcome, Refusal};
-use crate::row::RowKey;
+use crate::query::{RowVisitor, StateQueries};
+use crate::row::{Change, Row, RowKey};
 use crate::work::{BUDGET_LEVEL, ENTRY_WORK_MAX, ITEM_WORK_MAX, ROW_WORK};
 
-use super::world::{ADMIN, FIRST, World, at_level, item, refused, report_of, request, station, whole};
+use super::world::{ADMIN, FIRST, World, at_level, item, ppwp, refused, report_of, request, station, whole};
 
 const FREE: &str = "1101012002007";
 /// The least work of one event that [`amend`] writes.
 const EVENT_WORK: u64 = ROW_WORK + 2_000;
+
+/// Reads a world's rows. An error is a feed entry whose event is missing.
+struct View<'a>(&'a World, Catalog);
+
+impl StateQueries for View<'_> {
+    type Error = Change;
+
+    fn index(&self) -> u64 {
+        self.0.index
+    }
+
+    fn row(&self, key: &RowKey) -> Result<Option<Row>, Change> {
+        Ok(self.0.model.rows().get(key).cloned())
+    }
+
+    fn rows(&self, first: &RowKey, last: &RowKey, visit: &mut RowVisitor<'_>) -> Result<(), Change> {
+        let mut rows = self.0.model.rows().range(first..=last);
+        rows.any(|(key, row)| visit(key.clone(), row.clone()).is_break());
+        Ok(())
+    }
+
+    fn missing_event(&self, change: Change) -> Change {
+        change
+    }
+
+    fn contests(&self) -> Result<Vec<Arc<Contest>>, Change> {
+        Ok(self.contest(&ppwp())?.into_iter().collect())
+    }
+
+    fn contest(&self, id: &ContestId) -> Result<Option<Arc<Contest>>, Change> {
+        let row = self.row(&RowKey::Contest(*id))?;
+        Ok(if let Some(Row::Contest(contest)) = row { Some(contest) } else { None })
+    }
+
+    fn catalog(&self) -> &Catalog {
+        &self.1
+    }
+}
 
 fn amend(amendment: Amendment) -> Command {
     Command::Amend { amendment, reason: "x".repeat(REASON_BYTES_MAX) }
@@ -88,6 +131,8 @@ fn rehearsal_with_long_histories_ends_in_bounded_batches() {
         assert!(matches!(answers[0].outcome, Outcome::Defined { changed: 1.., .. }), "{answers:?}");
         let removed = crate::units::to_u64(before - events(&world));
         assert!(removed > 0 && removed * EVENT_WORK < ITEM_WORK_MAX / 2, "{removed}");
+        let page = View(&world, Catalog::default()).changes(0, 100).unwrap();
+        assert_eq!(page.changes.is_empty(), events(&world) == 0);
     }
     let last = world.accept(ADMIN, amend(Amendment::EndRehearsal));
     assert_eq!(last, Outcome::Defined { created: 0, changed: 0, unchanged: 0 });

@@ -99,6 +99,11 @@ fn remove(edit: Edit<'_>, draft: &mut Draft, target: Target, found_at: FeedPosit
     let own = |change: &Change| (change.contest, change.station) == (contest, station);
     for sequence in (1..=tally.events).rev() {
         if draft.exceeds(HISTORY_WORK_MAX) {
+            // The feed is unreadable if one of its entries names a removed event.
+            if rows.change(found_at.index, found_at.item)?.is_some_and(|change| change.event > sequence) {
+                let newest = Change { contest, station, event: sequence };
+                draft.put(RowKey::Change(found_at.index, found_at.item), Row::Change(newest));
+            }
             let rest = Tally { events: sequence, ..tally.clone() };
             draft.change_sums(SumsChange::forget(target, None, tally.events - sequence));
             draft.put(key, if counted.is_some() { Row::Tally(rest) } else { Row::SetAside(rest) });

@@ -18,7 +18,7 @@ const TILE_HEIGHT: u32 = 8;
 
 /// Appends a decision's new events to the tree. Does nothing while the tree still lacks older events.
 pub(in crate::decide) fn append_new_events(case: &Case<'_>, draft: &mut Draft) -> Result<(), DecideError> {
-    let mut changes: Vec<(FeedPosition, Change)> = draft.changes().collect();
+    let mut changes: Vec<(FeedPosition, Change)> = draft.changes(case.place.index).collect();
     if changes.is_empty() {
         return Ok(());
     }
