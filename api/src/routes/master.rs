@@ -25,7 +25,7 @@ use tally::command::{
 };
 use tally::contest::Contest;
 use tally::ids::RequestKey;
-use tally::outcome::{DefinitionProblem, Outcome, Refusal};
+use tally::outcome::{Answer, DefinitionProblem, Outcome, Refusal};
 
 use super::credentials::{Credentials, credentials};
 use super::{HandlerState, json, precheck, replayed};
@@ -243,6 +243,18 @@ fn part_key(key: RequestKey, position: usize) -> RequestKey {
     RequestKey(hash.finalize().first_chunk().copied().unwrap_or_default())
 }
 
+/// The stored answers of the first `items`, as far as this node knows them. A retry submits only the other items, so it
+/// gets further than an attempt that timed out. The last item is always left, so that the leader confirms the response.
+fn stored_answers(state: &HandlerState, principal: Principal, items: &[Item]) -> Vec<Answer> {
+    let Some((_, earlier @ [_, ..])) = items.split_last() else { return Vec::new() };
+    let Ok(view) = state.ports().queries.local() else { return Vec::new() };
+    let stored = |item: &Item| {
+        let answer = precheck::remembered(view.as_ref(), principal.account(), item.request?);
+        answer.ok().flatten().filter(|answer| answer.replay)
+    };
+    earlier.iter().map_while(stored).collect()
+}
+
 pub(super) async fn define(
     state: &HandlerState,
     principal: Principal,
@@ -262,7 +274,9 @@ pub(super) async fn define(
     let kept = commands.kept.into_iter().collect();
     let mut defined = Defined { kept, ..Defined::default() };
     let mut replay = true;
-    for (outcome, (list, offset)) in state.submit(principal, items).await.into_iter().zip(places) {
+    let stored = stored_answers(state, principal, &items);
+    let submitted = state.submit(principal, items.split_off(stored.len())).await;
+    for (outcome, (list, offset)) in stored.into_iter().map(Ok).chain(submitted).zip(places) {
         let answer = outcome?;
         replay &= answer.replay;
         match answer.outcome {

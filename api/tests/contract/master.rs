@@ -1,5 +1,7 @@
 //! Tests of bulk uploads of master data.
 
+use std::sync::atomic::Ordering;
+
 use serde_json::{Value, json};
 use tally::region::RegionCode;
 
@@ -42,8 +44,10 @@ async fn retry_of_a_large_master_data_upload_gets_the_same_response() {
     let body = json!({"regions": regions, "stations": stations});
     let reply = post(&world, "regions", &key, &body).await;
     assert_eq!(reply.body["created"], 3_003, "{reply:?}");
+    assert!(world.node.submitted.load(Ordering::Relaxed) > 1);
     let again = post(&world, "regions", &key, &body).await;
     assert_eq!((again.header("idempotent-replay"), &again.body), ("true", &reply.body));
+    assert_eq!(world.node.submitted.load(Ordering::Relaxed), 1, "stored parts are not submitted again");
     let nation = world.get("/api/v1/regions/0").await;
     assert_eq!(nation.body["stations"], 1_500);
 }

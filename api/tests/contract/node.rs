@@ -1,7 +1,7 @@
 //! A node without a cluster: implements the API's port traits on the in-memory `Model`, with fault injection.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -39,6 +39,8 @@ pub(crate) struct ModelNode {
     /// How long ago this node last heard from a leader.
     pub(crate) leader_age_ms: AtomicI64,
     pub(crate) draining: AtomicBool,
+    /// Number of items in the last submission.
+    pub(crate) submitted: AtomicUsize,
     /// Injected error for the next submissions.
     pub(crate) submit_fault: Mutex<Option<SubmitError>>,
     /// Whether the node still applies a command before it returns the injected `submit_fault` error.
@@ -74,6 +76,7 @@ impl ModelNode {
             lagging: Mutex::new(None),
             leader_age_ms: AtomicI64::new(42),
             draining: AtomicBool::new(false),
+            submitted: AtomicUsize::new(0),
             submit_fault: Mutex::new(None),
             fault_after_effect: AtomicBool::new(false),
             read_fault: Mutex::new(None),
@@ -186,6 +189,7 @@ impl Commands for ModelNode {
     ) -> BoxFuture<'_, Vec<Result<Answer, SubmitError>>> {
         async move {
             let count = items.len();
+            self.submitted.store(count, Ordering::Relaxed);
             let fault = self.submit_fault.lock().unwrap().clone();
             if let Some(fault) = fault {
                 if self.fault_after_effect.load(Ordering::Relaxed) {

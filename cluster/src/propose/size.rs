@@ -7,8 +7,8 @@ use tally::contest::Contest;
 
 use crate::settings::SPLIT_BYTES;
 
-/// Maximum number of amendments in one entry. Each may rewrite all forms of a station, or a whole contest.
-const AMENDMENTS_MAX: usize = 32;
+/// Maximum number of moves, withdrawals and restorations of stations in one entry. Each rewrites a station's forms.
+const STATION_AMENDMENTS_MAX: usize = 32;
 /// Commands share an entry up to this many stations. Each station may have its forms checked again.
 const STATIONS_MAX: usize = 500;
 
@@ -36,7 +36,20 @@ pub(super) fn split(items: Vec<Item>) -> Vec<Vec<Item>> {
 /// else limits the work of an entry.
 fn work_share(command: &Command) -> usize {
     if let Command::Amend { amendment, .. } = command {
-        if *amendment == Amendment::EndRehearsal { SPLIT_BYTES } else { SPLIT_BYTES / AMENDMENTS_MAX }
+        match amendment {
+            Amendment::EndRehearsal => SPLIT_BYTES,
+            Amendment::MoveStation { .. }
+            | Amendment::WithdrawStation { .. }
+            | Amendment::RestoreStation(_) => SPLIT_BYTES / STATION_AMENDMENTS_MAX,
+            // These rewrite no form. Small entries would cost them a round trip each, under one deadline.
+            Amendment::CorrectContest(_)
+            | Amendment::RetireContest { .. }
+            | Amendment::RestoreContest(_)
+            | Amendment::SetDisqualified { .. }
+            | Amendment::DissolveRegion { .. }
+            | Amendment::RestoreRegion(_)
+            | Amendment::BeginRehearsal => 0,
+        }
     } else if let Command::DefineStations(stations) = command {
         stations.len() * (SPLIT_BYTES / STATIONS_MAX)
     } else {
@@ -129,7 +142,7 @@ fn credential_bytes(credential: &NewCredential) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use tally::sample::{STATIONS, item, station, station_definition};
+    use tally::sample::{STATIONS, item, ppwp, station, station_definition};
 
     use super::*;
 
@@ -143,5 +156,8 @@ mod tests {
         assert_eq!(lengths(amend(Amendment::EndRehearsal), 3), [1, 1, 1]);
         assert_eq!(lengths(Command::DefineStations(vec![station_definition(STATIONS[0]); 500]), 2), [1, 1]);
         assert_eq!(lengths(Command::Mark, 70), [70]);
+        let light =
+            Amendment::SetDisqualified { contest: ppwp(), option: "1".to_owned(), disqualified: true };
+        assert_eq!(lengths(amend(light), 70), [70]);
     }
 }
