@@ -85,13 +85,14 @@ pub fn first_membership(voters: &[Member]) -> Result<Bytes, String> {
 /// the usable survivor with the newest log.
 pub fn plan(survivors: &[SurvivorReport]) -> Result<RecoveryPlan, String> {
     let has_lost = |one: &SurvivorReport| one.fence.as_ref().is_some_and(|fence| fence.lost_entries);
-    let is_witness = |one: &SurvivorReport| one.fence.is_some() && !has_lost(one);
+    let saw_rollback = |one: &SurvivorReport| one.fence.is_some() && !has_lost(one);
     let is_usable = |one: &SurvivorReport| (one.faults.is_empty() || one.state_only) && !has_lost(one);
     let usable = survivors.iter().enumerate().filter(|(_, one)| is_usable(one));
     // A node that saw others lose entries comes first, because their logs can look newer than its own. Ties go to the
     // first survivor: the operator lists the preferred one first.
-    let best = usable.rev().max_by_key(|(_, one)| (is_witness(one), one.last)).map(|(position, _)| position);
-    let histories_differ = survivors.iter().any(is_witness);
+    let best =
+        usable.rev().max_by_key(|(_, one)| (saw_rollback(one), one.last)).map(|(position, _)| position);
+    let histories_differ = survivors.iter().any(saw_rollback);
     let kept = best.and_then(|position| survivors.get(position));
     let known = match kept {
         Some(survivor) => KnownMembers::read(&survivor.membership)?,

@@ -69,6 +69,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), RunError> {
         // The entries of void attempts are in the state, so at most this attempt's is found.
         if let Some(index) = found["bad_entries"][0]["index"].as_u64() {
             require(output.done(), || format!("the plan advises no recovery: {}", output.reason()))?;
+            require_loss_warning(&found, index)?;
             let best = directories.iter().position(|directory| found["best"].as_str() == directory.to_str());
             let best = best.ok_or_else(|| violation(format!("the plan has no best directory: {found}")))?;
             skip(stage, (members[best], directories), index).await?;
@@ -96,6 +97,13 @@ async fn write_long_history(officers: &HttpClient) -> Result<(), RunError> {
     amend(officers, &pair.into_iter().cycle().take(EVENTS).collect::<Vec<_>>()).await
 }
 
+/// Later forms may depend on the skipped entry `index`, so both commands must warn of their loss.
+fn require_loss_warning(output: &Value, index: u64) -> Result<(), RunError> {
+    require(output["may_be_lost_after"].as_u64() == index.checked_sub(1), || {
+        format!("no warning that receipts from entry {index} on may be lost: {output}")
+    })
+}
+
 /// Recovers the node at `best` without entry `index`, and starts it.
 async fn skip(
     stage: &mut Stage<'_>,
@@ -116,7 +124,8 @@ async fn skip(
     require(is_named, || {
         format!("a recovery without --skip does not name entry {index}: {}", refused.reason())
     })?;
-    operator::json(apply.args(["--skip", &index.to_string()]), "a recovery").await?;
+    let made = operator::json(apply.args(["--skip", &index.to_string()]), "a recovery").await?;
+    require_loss_warning(&made, index)?;
     for place in fleet.members() {
         fleet.set_member(place, place == best);
     }

@@ -25,7 +25,7 @@ use tally::ids::{NodeId, hex};
 use super::assessment::{RecoveryAssessment, assess, known, shown};
 use super::attachments::carry_over;
 use super::bad_entries::{self, EntryLimit, Selection};
-use super::plan::{cost, majority_lives, none_is_sound};
+use super::plan::{cost, majority_lives, may_be_lost_after, none_is_sound};
 use crate::cli::restore::{count_lost_attachments, lost_attachments_line, member, sessions_line};
 use crate::data;
 
@@ -88,19 +88,21 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     let rejoin: BTreeSet<u64> =
         assessment.reports().map(|report| report.identity.node).filter(|node| *node != name.node.0).collect();
     let (epoch, index) = (succession.identity.epoch, made.position.index);
+    let first_skipped = succession.record.omitted.skipped.first().copied();
     let value = json!({
         "cluster": hex(&name.cluster), "name": succession.name, "epoch": epoch, "node": name.node.0,
         "index": index, "term": made.position.term, "forms": made.sums.forms,
         "content_hash": hex(&made.sums.content.to_be_bytes()), "photos": photos,
         "photos_lost": attachments_lost,
         "kept_through": assessment.plan.kept.index,
-        "may_be_lost_after": assessment.plan.acknowledged_may_be_lost.then_some(assessment.plan.kept.index),
+        "may_be_lost_after": may_be_lost_after(&assessment.plan, first_skipped),
+        "histories_differ": assessment.plan.histories_differ,
         "given_up": assessment.plan.missing, "must_rejoin": rejoin,
         "skipped": succession.record.omitted.skipped, "dropped_through": succession.record.omitted.dropped_through,
     });
     output.answer(&value, || {
         let config = shown(&arguments.config);
-        let mut lines = cost(&assessment);
+        let mut lines = cost(&assessment.plan, first_skipped);
         lines.push('\n');
         for index in &succession.record.omitted.skipped {
             lines += &text!(

@@ -13,7 +13,7 @@ use store::{LogId, Payload, RocksDisk};
 use tally::epoch::Omissions;
 use tempfile::Builder;
 
-use super::assessment::RecoveryAssessment;
+use super::assessment::{RecoveryAssessment, shown};
 use crate::data;
 
 #[derive(Clone, Copy, Debug, Args)]
@@ -79,7 +79,13 @@ pub(super) fn find(assessment: &RecoveryAssessment, limit: EntryLimit) -> Result
     // Only its owner may read the directory, because the state holds password hashes.
     let scratch =
         Builder::new().prefix("rakit-scratch-").permissions(Permissions::from_mode(0o700)).tempdir();
-    let scratch = scratch.map_err(|error| Failure::failed(error.to_string()))?;
+    let scratch = scratch.map_err(|error| {
+        let parent = shown(&std::env::temp_dir());
+        Failure::failed(text!(
+            "tidak dapat membuat direktori sementara di {parent} ({error}); arahkan TMPDIR ke direktori yang dapat ditulisi",
+            "cannot create a temporary directory in {parent} ({error}); set TMPDIR to a writable directory"
+        ))
+    })?;
     best.bad_entries(&RocksDisk::new(scratch.path()), limit.work_max()).map_err(|error| data::refused(&error))
 }
 
@@ -121,6 +127,12 @@ pub(super) fn lines(entries: &[BadEntry], assessment: &RecoveryAssessment) -> St
     }
     if entries.len() >= BAD_ENTRIES_MAX {
         lines += &text!("entri sesudahnya tidak dicoba\n", "later entries were not tried\n");
+    }
+    if entries.iter().any(|entry| entry.cause.ends_with("MiB of memory")) {
+        lines += &text!(
+            "coba dulu --entry-memory-mib yang lebih tinggi; jika entri itu lolos, beri simpul memori sebanyak itu dan jangan lewati entrinya\n",
+            "first try a higher --entry-memory-mib; if the entry then passes, give the nodes that much memory and do not skip it\n"
+        );
     }
     let before = first.index.saturating_sub(1);
     lines

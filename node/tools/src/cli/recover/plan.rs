@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use cluster::recovery::RecoveryPlan;
 use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -38,8 +39,8 @@ pub(super) fn run(directories: &[PathBuf], limit: EntryLimit, output: &Output) -
 pub(super) fn majority_lives(assessment: &RecoveryAssessment) -> Failure {
     let nodes = assessment.plan.startable.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     Failure::precondition(text!(
-        "mayoritas masih ada: jalankan simpul {nodes}, tidak ada yang perlu dipulihkan; jika alamatnya berubah, ikuti docs/operating/new-addresses.md",
-        "a majority is here: start node {nodes}, nothing is to be recovered; if their addresses have changed, follow docs/operating/new-addresses.md"
+        "mayoritas masih ada: jalankan simpul-simpul ini: {nodes}; tidak ada yang perlu dipulihkan; jika alamatnya berubah, ikuti docs/operating/new-addresses.md",
+        "a majority is here: start these nodes: {nodes}; nothing is to be recovered; if their addresses have changed, follow docs/operating/new-addresses.md"
     ))
 }
 
@@ -103,13 +104,20 @@ fn describe(
         "photos_lost": attachments_lost,
         "kept_through": plan.kept.index,
         "committed_through": plan.committed.index,
-        "may_be_lost_after": plan.acknowledged_may_be_lost.then_some(plan.kept.index),
+        "may_be_lost_after": may_be_lost_after(plan, bad.first().map(|entry| entry.index)),
+        "histories_differ": plan.histories_differ,
     }))
 }
 
+/// The index above which receipts may be lost. Any entry after a skipped one may depend on it, as a form depends on the
+/// move of its station.
+pub(super) fn may_be_lost_after(plan: &RecoveryPlan, first_skipped: Option<u64>) -> Option<u64> {
+    let before_skipped = first_skipped.map(|index| index.saturating_sub(1));
+    before_skipped.or_else(|| plan.acknowledged_may_be_lost.then_some(plan.kept.index))
+}
+
 /// Describes what the recovery keeps and what it may lose.
-pub(super) fn cost(assessment: &RecoveryAssessment) -> String {
-    let plan = &assessment.plan;
+pub(super) fn cost(plan: &RecoveryPlan, first_skipped: Option<u64>) -> String {
     let (kept, committed) = (plan.kept.index, plan.committed.index.min(plan.kept.index));
     let mut lines = text!(
         "disimpan: semua sampai indeks {kept}; sampai {committed} diketahui telah disepakati",
@@ -122,18 +130,31 @@ pub(super) fn cost(assessment: &RecoveryAssessment) -> String {
             "between the two there may be what was never answered to its sender; it is kept as well"
         ));
     }
-    lines.push('\n');
-    lines.push_str(&if plan.acknowledged_may_be_lost {
-        text!(
-            "HILANG: setiap tanda terima dengan indeks di atas {kept}",
-            "LOST: every receipt with an index above {kept}"
-        )
-    } else {
-        text!(
-            "tidak ada tanda terima yang hilang: setiap mayoritas memuat salah satu simpul ini",
-            "no receipt is lost: every majority had one of these nodes"
-        )
-    });
+    if plan.acknowledged_may_be_lost {
+        lines += &text!(
+            "\nHILANG: setiap tanda terima dengan indeks di atas {kept}",
+            "\nLOST: every receipt with an index above {kept}"
+        );
+    }
+    if plan.histories_differ {
+        lines += &text!(
+            "\nHILANG: setiap tanda terima yang diterbitkan salinan lama setelah dikembalikan, berapa pun indeksnya; lihat docs/operating/rolled-back.md",
+            "\nLOST: every receipt that the old copies issued after the rollback, whatever its index; see docs/operating/rolled-back.md"
+        );
+    }
+    if let Some(index) = first_skipped {
+        let before = index.saturating_sub(1);
+        lines += &text!(
+            "\nMUNGKIN HILANG: setiap tanda terima dengan indeks di atas {before}; --skip membuang entri {index}, dan perintah sesudahnya yang bergantung padanya ditolak",
+            "\nMAY BE LOST: every receipt with an index above {before}; --skip drops entry {index}, and later commands that depend on it are refused"
+        );
+    }
+    if may_be_lost_after(plan, first_skipped).is_none() {
+        lines += &text!(
+            "\ntidak ada tanda terima yang hilang: setiap mayoritas memuat salah satu simpul ini",
+            "\nno receipt is lost: every majority had one of these nodes"
+        );
+    }
     lines
 }
 
@@ -176,7 +197,7 @@ fn assessment_text(
         );
     }
     lines += &bad_entries::lines(bad, assessment);
-    lines.push_str(&cost(assessment));
+    lines.push_str(&cost(&assessment.plan, bad.first().map(|entry| entry.index)));
     lines.extend([
         "\n",
         &lost_attachments_line(attachments_lost),
@@ -194,4 +215,42 @@ fn assessment_text(
     }
     lines.extend([" --name \"", name.as_str(), "\" --config FILE"]);
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use store::LogId;
+
+    use super::*;
+
+    fn plan_through(index: u64) -> RecoveryPlan {
+        let kept = LogId { term: 1, index };
+        RecoveryPlan {
+            kept,
+            committed: kept,
+            acknowledged_may_be_lost: false,
+            ..cluster::recovery::plan(&[]).unwrap()
+        }
+    }
+
+    #[test]
+    fn skipped_entry_puts_all_later_receipts_at_risk() {
+        let plan = plan_through(90);
+        assert_eq!((may_be_lost_after(&plan, None), may_be_lost_after(&plan, Some(42))), (None, Some(41)));
+        let (whole, skipped) = (cost(&plan, None), cost(&plan, Some(42)));
+        let no_loss = whole.lines().last().unwrap();
+        assert!(skipped.contains(" 41;") && !skipped.contains(no_loss), "{skipped}");
+        let lossy = RecoveryPlan { acknowledged_may_be_lost: true, ..plan };
+        assert_eq!(
+            (may_be_lost_after(&lossy, None), may_be_lost_after(&lossy, Some(42))),
+            (Some(90), Some(41))
+        );
+    }
+
+    #[test]
+    fn cost_names_receipts_of_old_copies_if_histories_differ() {
+        let lossy = RecoveryPlan { acknowledged_may_be_lost: true, ..plan_through(90) };
+        assert!(!cost(&lossy, None).contains("rolled-back.md"));
+        assert!(cost(&RecoveryPlan { histories_differ: true, ..lossy }, None).contains("rolled-back.md"));
+    }
 }
