@@ -152,13 +152,16 @@ async fn backup_of_a_recovered_clone_does_not_displace_the_real_ones() {
 
     cluster.kill_all().await;
     let _clone = serve(&cluster.nodes()[2..]).await;
-    let refused = take(&dir, &cluster, &[2], &[]).await.expect_code(5);
-    assert!(refused.stderr.contains("one of them is a clone"), "{refused:?}");
     for done in [verify(&dir).await, restore(&dir, &target, 20_000).await] {
         assert!(done.json()["backup"] == second && done.json()["forms"] == 1, "{done:?}");
         let warnings = done.stderr + &done.stdout;
         assert!(warnings.contains(&format!("does not continue {}", cloned.as_str().unwrap())), "{warnings}");
     }
+    let warned = take(&dir, &cluster, &[2], &[]).await.expect_code(0);
+    for warnings in [&warned.json()["notes"].to_string(), &warned.stderr] {
+        assert!(warnings.contains("if one of them is a clone"), "{warned:?}");
+    }
+    assert!(prune_to_one(&dir).await["kept"].as_array().unwrap().contains(&second));
 }
 
 #[tokio::test]
@@ -181,6 +184,17 @@ async fn backups_after_a_real_recovery_are_the_newest_and_are_pruned() {
     // The old epoch's backup has the forms that the recovery lost.
     assert_eq!([&pruned["removed"], &pruned["kept"]], [&json!([first]), &json!([old, second])]);
     assert_eq!(verify(&dir).await.expect_code(0).json()["backup"], second);
+
+    // A damaged last manifest of the old epoch causes only a warning.
+    let id = old.as_str().unwrap();
+    flip(&dir.join(format!("backups/{id}.manifest")));
+    let remedy = format!("delete backups/{id}.manifest and backups/{id}.sha256");
+    let verified = verify(&dir).await.expect_code(0).json();
+    assert!(verified["backup"] == second && verified["notes"].to_string().contains(&remedy), "{verified}");
+    assert_eq!(prune_to_one(&dir).await["kept"], json!([old, second]));
+    fs::remove_dir_all(dir.join("objects")).unwrap();
+    let failed = verify(&dir).await;
+    assert!(failed.code != 0 && failed.stderr.contains(&remedy), "{failed:?}");
 }
 
 #[tokio::test]

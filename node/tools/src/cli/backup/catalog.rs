@@ -46,7 +46,8 @@ impl Entry {
     fn continues(&self, earlier: &Self) -> bool {
         let Some(own) = self.position.filter(|_| self.id > earlier.id) else { return false };
         let Some(other) = earlier.position else {
-            // A name begins with the index, and the indexes of each epoch begin at the next multiple of the leap.
+            // A name begins with the index. Each new epoch adds the leap to the last index, so the quotient tells
+            // epochs apart until a cluster has written that many entries in all.
             let index = earlier.id.split('-').next().and_then(|index| index.parse::<u64>().ok());
             return index.is_none_or(|index| index / INDEX_LEAP == own.index / INDEX_LEAP);
         };
@@ -65,11 +66,11 @@ impl Catalog {
         Ok(Self::new(ids.into_iter().map(entry).collect()))
     }
 
-    /// `entries` are in the order of their names. An unreadable backup goes before the first one that continues it.
-    /// Without one it goes last, because it may be the newest.
+    /// `entries` are in the order of their names. An unreadable backup goes before the first readable one with a
+    /// greater name. Without one it goes last, because it may be the newest.
     fn new(entries: Vec<Entry>) -> Self {
         let time = |entry: &Entry| {
-            let next = || entries.iter().find(|later| later.continues(entry))?.position;
+            let next = || entries.iter().filter(|later| later.id > entry.id).find_map(|later| later.position);
             entry.position.or_else(next).map_or(u64::MAX, |position| position.log_time.0)
         };
         let times: Vec<u64> = entries.iter().map(time).collect();
@@ -102,6 +103,18 @@ impl Catalog {
         heads.map(|head| head.id.as_str()).collect()
     }
 
+    /// A warning for each unreadable backup that may be the last of its history, but is not taken for the newest.
+    pub(super) fn unreadable_heads(&self) -> impl Iterator<Item = String> {
+        let older = self.0.iter().rev().skip(1).rev();
+        older.filter(|entry| entry.position.is_none() && !self.is_continued(entry, 1)).map(|Entry { id, .. }| {
+            let remedy = how_to_give_up(id);
+            text!(
+                "peringatan: cadangan {id} tidak terbaca, dan mungkin yang terakhir dari epoch-nya; {remedy}",
+                "warning: backup {id} is unreadable, and may be the last one of its epoch; {remedy}"
+            )
+        })
+    }
+
     /// A warning for each history but that of the newest backup.
     pub(super) fn other_histories(&self) -> Vec<String> {
         let warning = |Entry { id, position }: &Entry| {
@@ -113,12 +126,13 @@ impl Catalog {
                 "warning: the newest backup, {newest}, does not continue {id} (epoch {epoch}, {time}, {revisions} revisions); if the newest is from a clone, choose the other with --id"
             ))
         };
-        self.heads().filter_map(warning).collect()
+        self.heads().filter_map(warning).chain(self.unreadable_heads()).collect()
     }
 
-    /// A stored backup which shows that `offered` is from a clone. `began` is the start of the offered epoch, if known.
-    pub(super) fn rival_of(&self, offered: Position, began: Option<LogTime>) -> Option<&str> {
-        let is_rival = |stored: Position| {
+    /// A stored backup which suggests that it or `offered` is from a clone. `began` is the start of the offered epoch,
+    /// if known. This is no proof: `began` is wall time, and an old majority can still write after a real recovery.
+    pub(super) fn conflicting(&self, offered: Position, began: Option<LogTime>) -> Option<&str> {
+        let conflicts = |stored: Position| {
             let has_outlived_recovery = stored.epoch < offered.epoch && began.is_some();
             let was_further_earlier = stored.epoch == offered.epoch
                 && stored.log_time < offered.log_time
@@ -126,8 +140,16 @@ impl Catalog {
                 && stored.revisions > offered.revisions;
             Some(stored.log_time) > began && (has_outlived_recovery || was_further_earlier)
         };
-        self.0.iter().rev().find(|entry| entry.position.is_some_and(is_rival)).map(|entry| entry.id.as_str())
+        self.0.iter().rev().find(|entry| entry.position.is_some_and(conflicts)).map(|entry| entry.id.as_str())
     }
+}
+
+/// Tells the operator how to remove a backup whose manifest is unreadable.
+pub(super) fn how_to_give_up(id: &str) -> String {
+    text!(
+        "untuk melepaskannya, hapus backups/{id}.manifest dan backups/{id}.sha256",
+        "to give it up, delete backups/{id}.manifest and backups/{id}.sha256"
+    )
 }
 
 #[cfg(test)]
@@ -172,22 +194,27 @@ mod tests {
     }
 
     #[test]
-    fn unreadable_real_backup_is_not_replaced_by_that_of_a_clone() {
+    fn unreadable_backup_is_the_newest_only_with_the_greatest_name() {
         let damaged = at(1, 20, 300, 8);
         let before = [at(1, 10, 100, 3), at(2, 11, 200, 3)];
-        let stored = catalog(&before, &[damaged]);
+        let stored = catalog(&before[..1], &[damaged]);
         assert_eq!(stored.newest(), Some(name(damaged).as_str()));
+        assert_eq!(stored.unreadable_heads().count(), 0);
+        let stored = catalog(&before, &[damaged]);
+        assert_eq!(stored.newest(), Some(name(before[1]).as_str()));
+        assert_eq!(stored.unreadable_heads().count(), 1);
         assert_eq!(removed(&stored, 1), [""; 0]);
         let next = at(1, 30, 400, 8);
         let stored = catalog(&[before[0], before[1], next], &[damaged]);
         assert_eq!(stored.newest(), Some(name(next).as_str()));
         assert_eq!(removed(&stored, 1), [name(before[0]), name(damaged)]);
+        assert_eq!(stored.unreadable_heads().count(), 0);
     }
 
     #[test]
-    fn only_a_clone_has_a_rival() {
+    fn backups_conflict_if_two_histories_overlap_in_time() {
         let stored = catalog(&[at(1, 20, 200, 8), at(2, 90, 150, 50)], &[]);
-        for (case, offered, began, has_rival) in [
+        for (case, offered, began, conflicts) in [
             ("the next backup", at(1, 30, 300, 8), None, false),
             ("a stale node", at(1, 15, 150, 5), None, false),
             ("the end of a rehearsal", at(1, 30, 300, 0), None, false),
@@ -195,7 +222,7 @@ mod tests {
             ("a recovery while the cluster runs", at(2, 15, 300, 5), Some(190), true),
             ("a clone of the whole cluster", at(1, 15, 300, 5), None, true),
         ] {
-            assert_eq!(stored.rival_of(offered, began.map(LogTime)).is_some(), has_rival, "{case}");
+            assert_eq!(stored.conflicting(offered, began.map(LogTime)).is_some(), conflicts, "{case}");
         }
     }
 }

@@ -9,7 +9,7 @@ use node_setup::text;
 use store::RocksDisk;
 use store::backup::{BackupDirectory, BackupManifest, Fault, VerifiedBackup};
 
-use super::catalog::Catalog;
+use super::catalog::{Catalog, how_to_give_up};
 use super::place::{Archived, Place};
 use super::scratch;
 use crate::data;
@@ -56,9 +56,10 @@ pub(super) fn manifest(
         )));
     };
     directory.manifest(id).map_err(|error| {
+        let remedy = how_to_give_up(id);
         Failure::failed(text!(
-            "{error}; ambil cadangan baru, atau pilih yang lain dari `rakit backup list` dengan --id",
-            "{error}; take a new backup, or choose another from `rakit backup list` with --id"
+            "{error}; ambil cadangan baru, atau pilih yang lain dari `rakit backup list` dengan --id; {remedy}",
+            "{error}; take a new backup, or choose another from `rakit backup list` with --id; {remedy}"
         ))
     })
 }

@@ -65,6 +65,9 @@ impl Pruning {
         // Only for its warnings.
         intact(&directory)?;
         let catalog = Catalog::read(&directory)?;
+        for warning in catalog.unreadable_heads() {
+            print_error(&warning);
+        }
         let keep = usize::try_from(keep).unwrap_or(usize::MAX);
         let (removed, kept): (Vec<_>, Vec<_>) =
             catalog.entries().iter().partition(|entry| catalog.is_continued(entry, keep));

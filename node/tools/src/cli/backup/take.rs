@@ -8,7 +8,6 @@ use std::sync::Arc;
 use node_client::operator::{Operator, block_on};
 use node_client::output::Output;
 use node_setup::failure::{Exit, Failure};
-use node_setup::messages::print_error;
 use node_setup::text;
 use serde_json::json;
 use store::RocksDisk;
@@ -51,7 +50,12 @@ pub(super) fn run(
         refuse_other_cluster(cluster, backup.manifest.meta.cluster)?;
         let offered = Position::of(&backup.manifest);
         let began = if offered.epoch > 1 { source.start_of(offered.epoch).await } else { None };
-        refuse_clone(catalog.rival_of(offered, began))?;
+        if let Some(id) = catalog.conflicting(offered, began) {
+            output.warn(&text!(
+                "peringatan: cadangan {id} di sini tampaknya berasal dari klaster yang berjalan bersamaan dengan klaster ini; bila salah satunya klon, beri klon itu direktori lain",
+                "warning: backup {id} here seems to be from a cluster that ran at the same time as this one; if one of them is a clone, give it another directory"
+            ));
+        }
         let photo_bucket = if photos.is_some() { source.photo_bucket().await } else { None };
         Ok((source.fetch(place, &mut directory, backup).await?, photo_bucket))
     })?;
@@ -62,31 +66,32 @@ pub(super) fn run(
     let photos = photos.map(|data| super::attachments::back_up(data, place, output)).transpose()?;
     let (id, size, time) = (&manifest.id, manifest.size(), api_contract::dto::text::time(manifest.log_time));
     let index = manifest.meta.applied.unwrap_or_default().index;
-    let value = json!({
-        "backup": id, "dir": place.name, "cluster": hex(&manifest.meta.cluster),
-        "epoch": manifest.meta.epoch, "index": index, "bytes": size, "fetched_bytes": fetched,
-        "sha256": hex(&manifest.sha256()), "photos": photos, "log_time": time, "current": freshness == Freshness::Current,
-    });
     if let Some(photos) = photos {
         output.note(&text!("foto baru yang disalin: {photos}", "new photos copied: {photos}"));
     }
     if let Some(url) = photo_bucket {
-        print_error(&text!(
+        output.warn(&text!(
             "peringatan: foto di {url} tidak masuk cadangan; replikasikan bucket itu ke lokasi lain",
             "warning: the photos in {url} are in no backup; replicate that bucket to another site"
         ));
     }
     match freshness {
         Freshness::Current => {}
-        Freshness::Resumed => print_error(&text!(
+        Freshness::Resumed => output.warn(&text!(
             "peringatan: ini lanjutan cadangan dari {time}; jalankan lagi untuk keadaan sekarang",
             "warning: this completes a backup from {time}; run it again for the current state"
         )),
-        Freshness::Unconfirmed => print_error(&text!(
+        Freshness::Unconfirmed => output.warn(&text!(
             "peringatan: tidak ada pemimpin yang memastikan cadangan ini; formulir sesudah {time} mungkin tidak ada",
             "warning: no leader confirmed this backup; it may lack the forms after {time}"
         )),
     }
+    let value = json!({
+        "backup": id, "dir": place.name, "cluster": hex(&manifest.meta.cluster),
+        "epoch": manifest.meta.epoch, "index": index, "bytes": size, "fetched_bytes": fetched,
+        "sha256": hex(&manifest.sha256()), "photos": photos, "log_time": time, "current": freshness == Freshness::Current,
+        "notes": output.notes(),
+    });
     let shown = place.name.display();
     output.answer(&value, || {
         text!(
@@ -144,13 +149,5 @@ fn refuse_other_cluster(stored: Option<[u8; 16]>, offered: [u8; 16]) -> Result<(
     Err(Failure::precondition(text!(
         "direktori ini memuat cadangan klaster {expected}, bukan {found}; pilih direktori lain, atau pindahkan isinya sesudah `rakit restore`",
         "this directory holds backups of cluster {expected}, not of {found}; choose another one, or move its contents away after `rakit restore`"
-    )))
-}
-
-fn refuse_clone(rival: Option<&str>) -> Result<(), Failure> {
-    let Some(id) = rival else { return Ok(()) };
-    Err(Failure::precondition(text!(
-        "cadangan {id} di sini berasal dari klaster yang berjalan bersamaan dengan klaster ini, jadi salah satunya klon; pilih direktori lain",
-        "backup {id} here is from a cluster that ran at the same time as this one, so one of them is a clone; choose another directory"
     )))
 }

@@ -2,6 +2,7 @@
 
 use node_client::output::Output;
 use node_setup::failure::Failure;
+use node_setup::messages::print_error;
 use node_setup::text;
 use serde_json::{Value, json};
 use store::backup::VerifiedBackup;
@@ -12,6 +13,15 @@ use super::place::Place;
 
 /// Verifies a backup. If a file or row is damaged, the command names it and exits with status 1.
 pub(super) fn run(place: &mut Place, id: Option<&str>, output: &Output) -> Result<(), Failure> {
+    verify(place, id, output).inspect_err(|_| {
+        // A failure prints no JSON result, so the notes that were kept for it go to standard error.
+        for note in output.notes() {
+            print_error(&note);
+        }
+    })
+}
+
+fn verify(place: &mut Place, id: Option<&str>, output: &Output) -> Result<(), Failure> {
     let checked = check_with(place, id, |warning| output.note(warning))?;
     let photos = super::attachments::for_all(place, super::attachments::verify)?;
     if photos == 0 {
