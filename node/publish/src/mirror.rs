@@ -27,6 +27,9 @@ const ATTACHMENT_CACHE: &str = "public, max-age=31536000, immutable";
 
 pub struct Mirror {
     bucket: Bucket,
+    /// The cluster whose site the operator has allowed to be replaced. A restored cluster needs this too, because it
+    /// may be a drill beside the live one.
+    take_over: Option<String>,
     /// The manifest that the last round uploaded, if that round succeeded.
     uploaded: Option<Manifest>,
 }
@@ -52,20 +55,20 @@ fn uploads_last(path: &SitePath) -> bool {
 }
 
 impl Mirror {
-    pub const fn new(bucket: Bucket) -> Self {
-        Self { bucket, uploaded: None }
+    pub const fn new(bucket: Bucket, take_over: Option<String>) -> Self {
+        Self { bucket, take_over, uploaded: None }
     }
 
     /// Updates the bucket to `version`. Returns the number of uploaded files, or `None` if the bucket was up to date.
-    /// The bucket must hold the site of the version's cluster, or of one in `replaceable`.
-    pub async fn update(&mut self, version: &Base, replaceable: &[String]) -> Result<Option<usize>, Failure> {
+    /// The bucket must hold the site of the version's cluster, or of the one to take over.
+    pub async fn update(&mut self, version: &Base) -> Result<Option<usize>, Failure> {
         let (stored, pending) = match self.uploaded.take() {
             Some(uploaded) => (Some(uploaded), None),
             None => self.read_lists().await?,
         };
         let Manifest { state, entries } = &version.manifest;
         if let Some(shown) = pending.as_ref().or(stored.as_ref()) {
-            self.check_succession(&shown.state, state, replaceable)?;
+            self.check_succession(&shown.state, state)?;
         }
         let is_same_state = |Manifest { state: shown, .. }: &Manifest| {
             (&shown.cluster, shown.epoch, shown.whole) == (&state.cluster, state.epoch, state.whole)
@@ -106,12 +109,12 @@ impl Mirror {
         self.bucket.upload(&key(path), headers(path), || read_part(&mut file)).await
     }
 
-    fn check_succession(&self, shown: &State, next: &State, replaceable: &[String]) -> Result<(), Failure> {
+    fn check_succession(&self, shown: &State, next: &State) -> Result<(), Failure> {
         let (url, ours, theirs) = (self.bucket.url(), &shown.cluster, &next.cluster);
-        if ours != theirs && !replaceable.contains(ours) {
+        if ours != theirs && self.take_over.as_ref() != Some(ours) {
             return Err(Failure::precondition(text!(
-                "{url}: berisi klaster {ours}, bukan {theirs}; pilih awalan lain, atau ganti situsnya dengan --take-over {ours}",
-                "{url}: holds cluster {ours}, not {theirs}; choose another prefix, or replace its site with --take-over {ours}"
+                "{url}: berisi klaster {ours}, bukan {theirs}; pilih awalan lain, atau bila klaster itu sudah berakhir, ganti situsnya dengan --take-over {ours}",
+                "{url}: holds cluster {ours}, not {theirs}; choose another prefix, or if that cluster has ended, replace its site with --take-over {ours}"
             )));
         }
         if ours == theirs && (next.epoch, next.index) < (shown.epoch, shown.index) {

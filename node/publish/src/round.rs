@@ -90,7 +90,6 @@ pub struct Publication {
     contests: Option<ContestList>,
     /// The cluster that the operator has allowed to be replaced.
     take_over: Option<String>,
-    replaceable: Vec<String>,
 }
 
 struct RoundInputs {
@@ -116,7 +115,6 @@ impl Publication {
             backlog: Backlog::default(),
             contests: None,
             take_over: None,
-            replaceable: Vec::new(),
         })
     }
 
@@ -124,11 +122,6 @@ impl Publication {
     #[must_use]
     pub fn taking_over(self, take_over: Option<String>) -> Self {
         Self { take_over, ..self }
-    }
-
-    /// The other clusters whose site the last round's version may replace.
-    pub fn replaceable(&self) -> &[String] {
-        &self.replaceable
     }
 
     pub const fn current(&self) -> Option<&Base> {
@@ -210,12 +203,12 @@ impl Publication {
     /// Reads the cluster's status and contests from a node that is not behind the published version.
     async fn begin(&mut self) -> Result<RoundInputs, Failure> {
         let status = self.source.status().await?;
-        self.replaceable = status.earlier_clusters.iter().chain(&self.take_over).cloned().collect();
         let is_same_history = |shown: &State| shown.cluster == status.cluster && shown.epoch == status.epoch;
         if let Some(base) = self.base.as_mut().filter(|base| !is_same_history(&base.manifest.state)) {
             let (root, ours, theirs) =
                 (self.directory.root().display(), &base.manifest.state.cluster, &status.cluster);
-            if ours != theirs && !self.replaceable.contains(ours) {
+            let may_replace = status.earlier_clusters.contains(ours) || self.take_over.as_ref() == Some(ours);
+            if ours != theirs && !may_replace {
                 return Err(Failure::precondition(text!(
                     "{root}: berisi klaster {ours}, bukan {theirs}; pilih direktori lain, atau ganti situsnya dengan --take-over {ours}",
                     "{root}: holds cluster {ours}, not {theirs}; choose another directory, or replace its site with --take-over {ours}"

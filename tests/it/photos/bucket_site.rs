@@ -69,7 +69,7 @@ async fn publishing_to_a_bucket_is_incremental_and_keeps_unrelated_files() {
 
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
-async fn restored_cluster_continues_the_prefix_without_the_lost_forms() {
+async fn restored_cluster_replaces_the_prefix_only_with_take_over() {
     const SITE: &str = "s3://foto/situs";
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let (old, officer) = (&world.cluster, world.cluster.admin(0).await);
@@ -97,7 +97,11 @@ async fn restored_cluster_continues_the_prefix_without_the_lost_forms() {
     let _processes = serve(&nodes).await;
     let mut again = command();
     again.args(["publish", "--upload", SITE, "--depth", "station", "--photos", "--dir", text(&dir)]);
-    run(again.args(["--public", &nodes[0].public]).envs(store.settings())).await.expect_code(0);
+    let refused = run(again.args(["--public", &nodes[0].public]).envs(store.settings())).await.expect_code(5);
+    let live = before["cluster"].as_str().unwrap();
+    assert!(refused.stderr.contains(&format!("--take-over {live}")), "{refused:?}");
+    assert!(assert_whole(&world, &store).await == before && store.has(&lost).await);
+    run(again.args(["--take-over", live])).await.expect_code(0);
     assert_ne!(assert_whole(&world, &store).await["cluster"], before["cluster"]);
     assert!(!store.has(&lost).await);
     assert!(publish(&world, &store, SITE, &[]).await.expect_code(5).stderr.contains("holds cluster"));

@@ -35,8 +35,8 @@ pub struct Arguments {
     /// | Unggah juga setiap versi ke alamat S3 ini
     #[arg(long, value_name = "URL")]
     upload: Option<String>,
-    /// Replace the site of this other cluster; not needed for a cluster that was restored from it
-    /// | Ganti situs milik klaster lain ini; tidak perlu bagi klaster yang dipulihkan darinya
+    /// Replace the site of this other cluster; a cluster that was restored from it needs this only for --upload
+    /// | Ganti situs milik klaster lain ini; klaster yang dipulihkan darinya hanya memerlukannya untuk --upload
     #[arg(long, value_name = "CLUSTER")]
     take_over: Option<String>,
     #[command(flatten)]
@@ -134,7 +134,7 @@ impl Publisher {
         let (Some(mirror), Some(version)) = (&mut self.mirror, self.publication.current()) else {
             return Ok(report);
         };
-        let uploaded = mirror.update(version, self.publication.replaceable()).await?;
+        let uploaded = mirror.update(version).await?;
         Ok(Report { uploaded, ..report })
     }
 }
@@ -155,7 +155,8 @@ pub fn run(arguments: &Arguments, site: SiteFiles, output: &Output) -> Result<()
             None => node_setup::bucket::connect_command(&settings),
             Some(_) => node_setup::bucket::connect(&settings, tokio::runtime::Handle::current()),
         };
-        let mirror = bucket.map(connect).transpose()?.map(Mirror::new);
+        let mirror =
+            bucket.map(connect).transpose()?.map(|bucket| Mirror::new(bucket, arguments.take_over.clone()));
         let mut publisher = Publisher { publication, mirror };
         let Some(seconds) = arguments.interval else {
             let report = publisher.round().await?;
