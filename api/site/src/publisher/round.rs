@@ -94,7 +94,7 @@ impl Publisher {
         let result = run_round(self, &mut state, more);
         if result.is_ok() {
             // A node on which every page fails is not ready.
-            self.ready.fetch_or(self.kept().0 > 0 || self.failing_pages() == 0, Ordering::Release);
+            self.ready.store(self.kept().0 > 0 || self.failing_pages() == 0, Ordering::Release);
         } else if result == Err(ReadError::Quarantined) {
             // A quarantined node serves no data. Close the streams so that subscribers fail over to another node.
             self.feeds.close();
@@ -282,8 +282,9 @@ impl Round<'_> {
         due.sort_unstable_by_key(|due| (due.urgency, Reverse(due.first), read(due), due.index));
         let mut time = true;
         for (place, due) in due.into_iter().enumerate() {
-            // Always render at least one page, so that a slow machine makes progress.
-            time = time && (place == 0 || more());
+            // Always render at least one page, so that a slow machine makes progress. Continue while the cache is
+            // empty, so that one failing page cannot make the node unready.
+            time = time && (place == 0 || pages.is_empty() || more());
             if time {
                 self.render(&mut pages, due);
             } else if let Some(cached) = pages.get(&due.path).filter(|_| due.urgency == Urgency::Changed) {

@@ -73,3 +73,31 @@ fn node_on_which_every_page_fails_is_not_ready() {
     fixture.publisher.round().unwrap();
     assert!(!fixture.publisher.ready());
 }
+
+#[test]
+fn ready_node_is_not_ready_while_every_page_fails() {
+    let fixture = rendered();
+    fixture.country.report(station("1101011001002"), form([10, 20, 30]));
+    api_reads::ports::Queries::mark_dirty(&*fixture.country);
+    *fixture.country.fault.lock() = Some(|_| Err(ReadError::Store("damaged".to_owned())));
+    fixture.publisher.round().unwrap();
+    assert!(!fixture.publisher.ready());
+    *fixture.country.fault.lock() = None;
+    for _ in 0..2 * RETRY_ROUNDS {
+        fixture.publisher.round().unwrap();
+    }
+    assert!(fixture.publisher.ready());
+}
+
+#[test]
+fn round_without_time_renders_until_one_page_is_cached() {
+    let fixture = fixture();
+    // The national pages are rendered first.
+    *fixture.country.fault.lock() = Some(|key| {
+        let is_national = matches!(key, RowKey::Aggregate(_, region) if region.to_string() == "0");
+        if is_national { Err(ReadError::Store("damaged".to_owned())) } else { Ok(()) }
+    });
+    fixture.publisher.round_while(&mut || false).unwrap();
+    assert!(fixture.publisher.ready() && fixture.publisher.failing_pages() > 0);
+    assert_eq!(fixture.publisher.kept().0, 1);
+}
