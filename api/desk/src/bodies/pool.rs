@@ -1,6 +1,7 @@
 //! The accounting of one pool of the body budget.
 //!
-//! Invariant: `waiting_bytes <= bytes <= bytes_max`. A sender exceeds its share by at most one request.
+//! Invariant: `waiting_bytes <= bytes <= bytes_max`. A sender exceeds its share by at most one large and one small
+//! request.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -58,7 +59,14 @@ struct Waiter {
 #[derive(Default)]
 struct Share {
     bytes: usize,
+    /// The part of `bytes` that small requests hold.
+    small_bytes: usize,
     waiting: BTreeSet<Rank>,
+}
+
+/// What a request that holds `bytes` adds to [`Share::small_bytes`].
+const fn small_part(bytes: usize) -> usize {
+    if bytes <= SMALL_BYTES_MAX { bytes } else { 0 }
 }
 
 #[derive(Default)]
@@ -85,9 +93,11 @@ impl Pool {
         if self.bytes - self.waiting_bytes + bytes > usable(self.bytes_max) {
             return Err(BodyError::Overloaded);
         }
-        // The request's own bytes do not count, so that a share need not fit the largest parsed body.
+        // The request's own bytes do not count, so that a share need not fit the largest parsed body. One
+        // large body can therefore overfill a share, and small ones keep their quarter regardless.
         while let Some(share) = self.shares.get(&claim.sender)
             && share.bytes - claim.bytes >= usable(self.share_bytes_max)
+            && (!is_small || share.small_bytes - claim.bytes >= self.share_bytes_max / 4)
         {
             let oldest = *share.waiting.first().filter(|_| is_small).ok_or(BodyError::Overloaded)?;
             self.evict(oldest);
@@ -98,8 +108,7 @@ impl Pool {
             self.evict(oldest);
         }
         if bytes > 0 {
-            self.bytes += bytes;
-            self.shares.entry(claim.sender).or_default().bytes += bytes;
+            self.resize(claim.sender, claim.bytes, claim.bytes + bytes);
             claim.bytes += bytes;
         }
         Ok(())
@@ -125,20 +134,20 @@ impl Pool {
             claim.bytes = 0;
             return Err(BodyError::Overloaded);
         }
+        self.resize(claim.sender, claim.bytes, claim.bytes - REQUEST_BYTES);
         claim.bytes -= REQUEST_BYTES;
-        self.subtract(claim.sender, REQUEST_BYTES);
         Ok(())
     }
 
     pub(super) fn release(&mut self, claim: &mut Claim) {
         if self.resume(claim).is_ok() {
-            self.subtract(claim.sender, std::mem::take(&mut claim.bytes));
+            self.resize(claim.sender, std::mem::take(&mut claim.bytes), 0);
         }
     }
 
     fn evict(&mut self, rank: Rank) {
         if let Some(waiter) = self.remove_waiter(rank) {
-            self.subtract(waiter.sender, waiter.bytes);
+            self.resize(waiter.sender, waiter.bytes, 0);
         }
     }
 
@@ -151,13 +160,14 @@ impl Pool {
         Some(waiter)
     }
 
-    fn subtract(&mut self, sender: Sender, bytes: usize) {
-        self.bytes -= bytes;
-        if let Some(share) = self.shares.get_mut(&sender) {
-            share.bytes -= bytes;
-            if share.bytes == 0 {
-                self.shares.remove(&sender);
-            }
+    /// Records that one request holds `after` bytes instead of `before`.
+    fn resize(&mut self, sender: Sender, before: usize, after: usize) {
+        self.bytes = self.bytes - before + after;
+        let share = self.shares.entry(sender).or_default();
+        share.bytes = share.bytes - before + after;
+        share.small_bytes = share.small_bytes - small_part(before) + small_part(after);
+        if share.bytes == 0 {
+            self.shares.remove(&sender);
         }
     }
 }
@@ -182,6 +192,18 @@ mod tests {
         assert!(claim(&mut pool, 1, MIB).is_err(), "the share is full");
         assert!(claim(&mut pool, 3, 2 * MIB).is_err(), "the pool is full");
         assert!(claim(&mut pool, 3, MIB).is_ok() && claim(&mut pool, 1, SMALL_BYTES_MAX).is_ok());
+    }
+
+    #[test]
+    fn body_larger_than_the_share_leaves_a_quarter_to_small_ones() {
+        let mut pool = Pool::new(16 * MIB, 4 * MIB);
+        // The large body begins as a small one.
+        let mut large = claim(&mut pool, 1, SMALL_BYTES_MAX).unwrap();
+        pool.grow(&mut large, 5 * MIB).unwrap();
+        let mut small = [SMALL_BYTES_MAX; 4].map(|bytes| claim(&mut pool, 1, bytes).unwrap());
+        assert!(claim(&mut pool, 1, 100).is_err(), "the quarter is full");
+        pool.release(&mut small[0]);
+        assert!(claim(&mut pool, 1, MIB).is_err() && claim(&mut pool, 1, 100).is_ok());
     }
 
     #[test]
