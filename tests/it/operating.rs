@@ -139,6 +139,9 @@ async fn aborted_rollout_leaves_no_node_drained() {
         let (code, said) = ended(interrupted).await;
         assert!(code == Some(1) && said.contains("the same command goes on"), "{code:?}: {said}");
         assert_eq!(drained(&cluster, node).await, Some(false));
+        let status = cluster.rakit(&["status", "--json"]).await;
+        assert!(status.stdout.contains("\"conditions\""), "{status:?}");
+        assert!(!status.stdout.contains("rollout-halted"), "{status:?}");
     }
 
     // `--settle 10` gives the test ten seconds between the drain of a node and its restart. The test kills another node

@@ -1,4 +1,6 @@
-//! Health checks and metrics. Only `/livez` waits for an answer from Raft. Health checks do not touch the disk.
+//! Health checks and metrics. Only `/livez` waits for an answer from Raft. The `/readyz` of `ops` and `/metrics`
+//! build the node's status, which reads the ledger and checks that the scanner's socket exists, so they can wait for
+//! the disk.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,8 @@
 //! Detects a clone: a copy of the cluster's data that runs with the same identifier and epoch, on the same bucket.
 //!
 //! Each node of the owner announces its process in the bucket. It reports a clone if a later process replaces that
-//! announcement, or if the announcement that it finds at its start is ahead of the cluster's log.
+//! announcement, or if the announcement that it finds at its start is ahead of the cluster's log. A copy of a running
+//! machine has the same process, so there the copy that has applied less of its log reports the other.
 //!
 //! Invariant: neither copy can know which is the original. So after a report, neither removes a photo or changes a
 //! verdict until an operator takes the bucket over. A new process first leaves the other copy time to report.
@@ -38,8 +39,12 @@ pub(super) struct Announcement {
 }
 
 /// Whether `stored` was announced after `own`. An earlier one can be a delayed write of this node's last process.
-fn supersedes(stored: &Presence, own: &Presence) -> bool {
+///
+/// `applied_index` must be read after `stored`. A process announces only indexes that it has applied, and its applied
+/// index never falls, whether it lags or leads. So only a copy of the process can have announced a higher one.
+fn supersedes(stored: &Presence, own: &Presence, applied_index: u64) -> bool {
     (stored.generation, &stored.process) > (own.generation, &own.process)
+        || (stored.process == own.process && stored.index > applied_index)
 }
 
 impl AttachmentStore {
@@ -55,7 +60,9 @@ impl AttachmentStore {
         let stored = if_intact(bucket.read_presence(node).await)?.filter(|stored| stored.owner == owner);
         let before = self.state.lock().clones.clone();
         let has_clone = match (&before, &stored) {
-            (CloneCheck::Announced(own), Some(stored)) => supersedes(stored, &own.presence),
+            (CloneCheck::Announced(own), Some(stored)) => {
+                supersedes(stored, &own.presence, self.cluster.applied_index())
+            }
             (CloneCheck::Unannounced, Some(stored)) => {
                 self.cluster.read(ReadMode::Linearizable, None).await.map(drop).map_err(unavailable)?;
                 stored.index > self.cluster.applied_index()
@@ -119,5 +126,26 @@ impl AttachmentStore {
             sleep(TICK).await;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn presence(generation: u64, process: &str, index: u64) -> Presence {
+        let owner = bucket::Owner { cluster: "0a".repeat(16), epoch: 1 };
+        Presence { owner, generation, process: process.to_owned(), index }
+    }
+
+    #[test]
+    fn higher_index_supersedes_only_if_the_same_process_has_not_applied_it() {
+        let own = presence(2, "b", 10);
+        assert!(supersedes(&presence(2, "b", 21), &own, 20));
+        // A write of this process whose reply was lost.
+        assert!(!supersedes(&presence(2, "b", 20), &own, 20));
+        // A delayed write of the last process, while this one still catches up.
+        assert!(!supersedes(&presence(1, "c", 21), &own, 20));
+        assert!(supersedes(&presence(3, "a", 5), &own, 20));
     }
 }

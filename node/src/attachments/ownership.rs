@@ -1,7 +1,7 @@
 //! Decides whether the configured bucket is the cluster's own, and which cluster may remove its objects.
 //!
 //! Invariant: a wrong `bucket.endpoint` can lead to another store with a bucket of the same address. So an upload counts
-//! only if the bucket shows the right identity afterwards. A take-over gives the bucket a new identity, which shuts out
+//! only if the bucket shows the right identity afterwards. A take-over gives the bucket a new identity, which excludes
 //! the former owner and every copy of the bucket.
 
 use std::collections::BTreeSet;

@@ -32,6 +32,7 @@ impl Gateway {
             scanner_failure: self.scanner.failure(),
             scanner_missing: self.takes_uploads && self.scanner.is_missing(),
             attachments_lost: self.attachments.statistics().lost,
+            attachments_unscanned: self.attachments.scrub_summary().map_or(0, |scrub| scrub.unscanned),
             rehearsal,
             clock_deviation_ms: self.cluster.clock_deviation_ms(),
             clock_step_ms: self.cluster.clock_step_ms(),

@@ -53,9 +53,13 @@ async fn photo_without_headers_is_served_and_repaired_and_a_withdrawn_one_stays_
     .await;
     assert_eq!(unscanned(&world, 1).await["scrub"]["damaged"], 0);
     assert!(world.attachments(&["status"]).await.expect_code(0).stdout.contains("attachments rescan"));
+    let is_warned =
+        async || world.cluster.rakit(&["health", "--json"]).await.stdout.contains("\"unscanned\"");
+    assert!(is_warned().await);
     world.attachments(&["lost"]).await.expect_code(0);
     world.attachments(&["rescan"]).await.expect_code(3);
     unscanned(&world, 0).await;
+    assert!(!is_warned().await);
 }
 
 #[tokio::test]

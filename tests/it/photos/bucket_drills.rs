@@ -132,3 +132,23 @@ async fn older_clone_is_detected_while_the_live_cluster_is_down() {
     let _process = serve(std::slice::from_ref(&clone)).await;
     expect_alarm(&clone, "a clone of it").await;
 }
+
+#[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
+async fn clone_of_a_running_machine_is_detected_by_its_higher_index() {
+    const PRESENCE: &str = "2029/presence-v1/1.json";
+    let store = object_store().await;
+    let world = World::in_bucket(1, &store, &[]).await;
+    let mut presence: serde_json::Value = wait::until("an announcement", async || {
+        serde_json::from_slice(&store.get(PRESENCE).await.ok()?).ok()
+    })
+    .await;
+    // The clone has the same process and generation. Like a node, it repeats an announcement that was overwritten.
+    presence["index"] = 1_000_000.into();
+    wait::until("a report of the clone", async || {
+        assert!(store.put(PRESENCE, "application/json", presence.to_string().into_bytes()).await);
+        store.has("2029/clone-v1.json").await.then_some(())
+    })
+    .await;
+    expect_alarm(&world.cluster.nodes()[0], "a clone of it").await;
+}

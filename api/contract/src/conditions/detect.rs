@@ -83,6 +83,7 @@ fn of_cluster(cluster: &Cluster) -> Vec<Condition> {
         disks_refuse_forms(cluster).then(list::disks_full),
         cluster.equality.split.map(list::states_split),
         (signals.attachments_lost > 0).then(|| list::photos_lost(signals.attachments_lost)),
+        (signals.attachments_unscanned > 0).then(|| list::unscanned(signals.attachments_unscanned)),
         (releases.len() > 1).then(|| list::releases(releases.join(", "))),
         halted.map(|reason| list::rollout_halted().because(reason)),
         signals.rehearsal.then(list::rehearsal),

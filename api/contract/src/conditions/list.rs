@@ -53,13 +53,16 @@ conditions! {
         "no leader that a majority knows, so no forms are taken; read the nodes' logs (docs/operating/recover.md). If their addresses changed: docs/operating/new-addresses.md. If they stop at each start: docs/operating/bad-entry.md";
     DisksFull: "disks-full", Fault, Open, "DiskFull", disks_full():
         "diska mayoritas simpul hampir penuh, jadi formulir ditolak; kosongkan tempat (docs/operating/full-disk.md)",
-        "the disks of a majority are nearly full, so forms are refused; make room (docs/operating/full-disk.md)";
+        "the disks of a majority are nearly full, so forms are refused; free disk space (docs/operating/full-disk.md)";
     StatesSplit: "states-split", Fault, Member, "StatesSplit", states_split(index):
         "data simpul berbeda pada indeks {index}, tanpa mayoritas; hentikan penulisan, simpan semua data, lalu ikuti docs/operating/recover.md",
         "the states differ at index {index}, and none has a majority; stop all writes, keep all data, and follow docs/operating/recover.md";
     PhotosLost: "photos-lost", Warning, Open, "AttachmentsMissing", photos_lost(count):
         "{count} foto tidak punya salinan utuh; lihat dengan `rakit attachments lost`",
         "{count} photos have no intact copy; list them with `rakit attachments lost`";
+    Unscanned: "unscanned", Warning, Open, "ConditionWarning", unscanned(count):
+        "{count} foto di bucket tidak punya hasil pemeriksaan virus, tetapi tetap disajikan; jalankan `rakit attachments rescan`",
+        "{count} photos in the bucket are served without a verdict of the virus scanner; run `rakit attachments rescan`";
     Releases: "releases", Warning, Open, "ReleasesMixed", releases(releases):
         "rilis berbeda-beda: {releases}; selesaikan `rakit rollout`",
         "releases differ: {releases}; finish the `rakit rollout`";
@@ -73,10 +76,10 @@ conditions! {
     // A member, as any node may see it
     VoterUnreachable: "silent", Fault, Voter, "NodeDown", voter_unreachable(node, address):
         "simpul {node} ({address}) tidak terjangkau; periksa mesinnya dan lognya, yang menyebutkan sebabnya bila ia menolak menyala. Bila hilang untuk selamanya: `rakit node invite`, `rakit join` di mesin baru, lalu `rakit node replace {node} BARU`",
-        "node {node} ({address}) is unreachable; check its machine and its log, which says why if it refuses to run. If it is gone for good: `rakit node invite`, `rakit join` on a new machine, then `rakit node replace {node} NEW`";
+        "node {node} ({address}) is unreachable; check its machine and its log, which says why if it refuses to run. If it is lost permanently: `rakit node invite`, `rakit join` on a new machine, then `rakit node replace {node} NEW`";
     MajorityUnreachable: "silent", Fault, Voter, "MajorityNotReady", majority_unreachable(node, address):
         "simpul {node} ({address}) tidak terjangkau; periksa mesinnya dan lognya, yang menyebutkan sebabnya bila ia menolak menyala. Bila mayoritas hilang untuk selamanya: `rakit recover plan`",
-        "node {node} ({address}) is unreachable; check its machine and its log, which says why if it refuses to run. If a majority is gone for good: `rakit recover plan`";
+        "node {node} ({address}) is unreachable; check its machine and its log, which says why if it refuses to run. If a majority is lost permanently: `rakit recover plan`";
     ReaderUnreachable: "silent", Fault, Voter, "NodeDown", reader_unreachable(node, address):
         "simpul {node} ({address}) tidak terjangkau dan tidak memberi suara; periksa mesinnya dan lognya, atau `rakit node remove {node}`",
         "node {node} ({address}) is unreachable and does not vote; check its machine and its log, or `rakit node remove {node}`";
@@ -98,10 +101,10 @@ conditions! {
     // A node with a full disk can stop safely, but it might fail to start again.
     DiskFull: "disk", Fault, Closed, "DiskFull", disk_full(node):
         "diska simpul {node} hampir penuh; kosongkan tempat (docs/operating/full-disk.md)",
-        "the disk of node {node} is nearly full; make room (docs/operating/full-disk.md)";
+        "the disk of node {node} is nearly full; free disk space (docs/operating/full-disk.md)";
     DiskLow: "disk", Warning, Open, "DiskNearlyFull", disk_low(node):
         "diska simpul {node} tidak lagi memuat foto baru; kosongkan tempat (docs/operating/full-disk.md)",
-        "the disk of node {node} has no space for new photos; make room (docs/operating/full-disk.md)";
+        "the disk of node {node} has no space for new photos; free disk space (docs/operating/full-disk.md)";
     Level: "level", Fault, Member, "ConditionCritical", level(node, oldest, newest, level):
         "rilis simpul {node} mengenal tingkat {oldest} sampai {newest}, yang berlaku {level}; pasang rilis simpul lain di sana",
         "the release of node {node} knows levels {oldest} to {newest}, {level} is in force; install the others' release there";
@@ -125,8 +128,8 @@ conditions! {
         "pemeriksa virus simpul {node} tidak menjawab, jadi foto dapat tertahan di HP petugas; periksa `clamd` dan `scanner.address`",
         "a virus scanner of node {node} does not answer, so photos may wait on the phones; check `clamd` and `scanner.address`";
     NoScanner: "no-scanner", Notice, Open, "", no_scanner(node):
-        "simpul {node} tidak punya pemeriksa virus, jadi tidak menerima foto; isi `scanner.address`",
-        "node {node} has no virus scanner, so it takes no photos; set `scanner.address`";
+        "simpul {node} tidak punya pemeriksa virus, jadi tidak menerima foto; jalankan `clamd` dan isi `scanner.address`",
+        "node {node} has no virus scanner, so it takes no photos; run `clamd` and set `scanner.address`";
     // A restart accepts the new time, so a rollout must not do that unasked.
     ClockStep: "clock-step", Fault, Closed, "ConditionCritical", clock_step(node, seconds):
         "jam simpul {node} melompat {seconds} detik, dan simpul itu tidak mengikutinya; perbaiki sumber waktunya, dan nyalakan ulang simpul hanya bila waktu yang baru benar (docs/operating/recover.md)",

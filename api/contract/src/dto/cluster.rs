@@ -72,6 +72,8 @@ pub struct Signals {
     pub scanner_missing: bool,
     /// Attachments of accepted forms that have no intact copy.
     pub attachments_lost: u64,
+    /// Attachments in the bucket that have no verdict of the virus scanner. Only the node that scrubs reports them.
+    pub attachments_unscanned: u64,
     /// Whether a rehearsal is running.
     pub rehearsal: bool,
     /// This node's clock minus the median of the voters' clocks, in milliseconds. Includes `clock_step_ms`.

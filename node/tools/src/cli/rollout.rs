@@ -17,7 +17,9 @@ use serde_json::{Value, json};
 use tally::Levels;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use crate::rollout::{Addresses, Ignored, Lock, NodePoller, Remote, Restarter, StateFile, messages};
+use crate::rollout::{
+    Addresses, IgnoredConditions, Lock, NodePoller, Remote, Restarter, StateFile, messages,
+};
 use crate::upgrade::{self, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -83,7 +85,7 @@ pub struct Arguments {
     #[arg(long, value_name = "SECONDS", default_value_t = 120, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     patience: u64,
     #[command(flatten)]
-    ignored: Ignored,
+    ignored: IgnoredConditions,
     #[command(flatten)]
     operator: Operator,
 }

@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use tally::ids::NodeId;
 use tally::units;
 
-use crate::rollout::{Answers, Ignored, NodePoller, messages};
+use crate::rollout::{Answers, IgnoredConditions, NodePoller, messages};
 use crate::upgrade::RolloutError;
 
 /// Interval between the two samples that give the commit rate.
@@ -35,7 +35,7 @@ pub struct Arguments {
     #[arg(long)]
     watch: bool,
     #[command(flatten)]
-    ignored: Ignored,
+    ignored: IgnoredConditions,
     #[command(flatten)]
     operator: Operator,
 }

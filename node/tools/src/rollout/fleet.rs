@@ -21,7 +21,7 @@ use super::lock::Lock;
 use super::messages;
 use super::poller::{NodePoller, storage};
 use super::state::StateFile;
-use crate::upgrade::{Event, Fleet, Goal, Rollout, Survey};
+use crate::upgrade::{Event, Fleet, Goal, Rollout, RolloutError, Survey};
 
 const HOOK_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -142,8 +142,9 @@ impl Fleet for Remote {
             self.output.note(&line);
             self.last_line.clone_from(&line);
         }
-        // A finished rollout has no progress to display.
-        let note = (!matches!(event, Event::Finished)).then(|| note(rollout, waiting, event, &line));
+        // The operator may never resume an aborted rollout, so its note would raise a permanent warning.
+        let has_ended = matches!(event, Event::Finished | Event::Halted(RolloutError::Aborted));
+        let note = (!has_ended).then(|| note(rollout, waiting, event, &line));
         self.poller.note(note.as_ref()).await;
     }
 }

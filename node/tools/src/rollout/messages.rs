@@ -2,7 +2,7 @@
 //!
 //! Invariant: each message about a halted rollout says what to do next.
 
-use api_contract::conditions::{Condition, Severity};
+use api_contract::conditions::{Condition, Kind, Severity};
 use api_contract::dto::cluster::Cluster;
 use node_setup::messages::language;
 use node_setup::text;
@@ -92,9 +92,18 @@ pub fn halt_reason(error: &RolloutError) -> String {
     match error {
         RolloutError::Unhealthy(NodeId(id), blocking) => {
             let why = blocking.iter().map(line).collect::<Vec<_>>().join("; ");
+            // The other conditions that `--ignore` takes block no restart.
+            let waiver = if blocking.iter().any(|one| one.kind == Kind::ClockStep) {
+                text!(
+                    "; bila waktu yang baru benar, tambahkan --ignore clock-step",
+                    "; if the new time is right, add --ignore clock-step"
+                )
+            } else {
+                String::new()
+            };
             text!(
-                "berhenti sebelum simpul {id}: {why}; setelah pulih jalankan perintah yang sama",
-                "stopped before node {id}: {why}; once that is fixed, run the same command again"
+                "berhenti sebelum simpul {id}: {why}; setelah pulih jalankan perintah yang sama{waiver}",
+                "stopped before node {id}: {why}; once that is fixed, run the same command again{waiver}"
             )
         }
         RolloutError::NoResponse => text!(
@@ -128,8 +137,8 @@ pub fn halt_reason(error: &RolloutError) -> String {
         RolloutError::Faulty(NodeId(id), condition) => {
             let (why, code) = (line(condition), condition.code());
             text!(
-                "berhenti setelah simpul {id}, simpul lain tidak disentuh: {why}; setelah diperbaiki jalankan perintah yang sama, atau teruskan dengan --ignore {code}",
-                "stopped after node {id}, no other node is touched: {why}; once that is fixed, run the same command again, or go on with --ignore {code}"
+                "berhenti setelah simpul {id}, simpul lain tidak disentuh: {why}; perbaiki pengaturannya, nyalakan ulang simpul {id}, lalu jalankan perintah yang sama, atau teruskan dengan --ignore {code}",
+                "stopped after node {id}, no other node is touched: {why}; correct its settings, restart node {id}, then run the same command again, or go on with --ignore {code}"
             )
         }
         RolloutError::StillDrained(NodeId(id), why) => text!(
@@ -141,5 +150,22 @@ pub fn halt_reason(error: &RolloutError) -> String {
             "dihentikan, tidak ada simpul yang masih diistirahatkan; perintah yang sama meneruskan, --back mengembalikan",
             "interrupted, no node is left drained; the same command goes on, --back returns"
         ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use api_contract::conditions;
+
+    use super::*;
+
+    #[test]
+    fn halt_reason_names_ignore_only_where_it_applies() {
+        let before = |condition| halt_reason(&RolloutError::Unhealthy(NodeId(2), vec![condition]));
+        assert!(before(conditions::clock_step(2, 3_600)).ends_with("--ignore clock-step"));
+        assert!(!before(conditions::disk_full(2)).contains("--ignore"));
+        let after = halt_reason(&RolloutError::Faulty(NodeId(2), Box::new(conditions::bucket(2))));
+        assert!(after.ends_with("--ignore bucket"), "{after}");
+        assert!(after.contains(&text!("nyalakan ulang simpul 2", "restart node 2")), "{after}");
     }
 }

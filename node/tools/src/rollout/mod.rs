@@ -12,5 +12,5 @@ mod state;
 
 pub use fleet::{Remote, Restarter};
 pub use lock::Lock;
-pub use poller::{Answers, Ignored, NodeAddress, NodePoller};
+pub use poller::{Answers, IgnoredConditions, NodeAddress, NodePoller};
 pub use state::{Addresses, StateFile};

@@ -31,7 +31,7 @@ const NOTE_MAX: Duration = Duration::from_millis(300);
 const CHANGE_MAX: Duration = Duration::from_secs(15);
 
 #[derive(Clone, Debug, Default, Args)]
-pub struct Ignored {
+pub struct IgnoredConditions {
     /// Disregard a condition that you know of; may be repeated
     /// | Mengabaikan kondisi yang sudah diketahui; boleh diulang
     #[arg(long = "ignore", value_name = "CODE", value_parser = ["bucket", "scanner", "clock-step"])]
@@ -46,7 +46,7 @@ pub struct NodePoller {
     notified: Vec<OperatorClient>,
     /// Each node's addresses, keyed by the id that the node last reported.
     found: BTreeMap<NodeId, NodeAddress>,
-    ignored: Ignored,
+    ignored: IgnoredConditions,
 }
 
 /// A node's ops URL and host. Part of the format of a rollout's state file.
@@ -65,7 +65,7 @@ pub struct Answers {
     pub nodes: BTreeMap<NodeId, Cluster>,
     /// Addresses that did not answer, with the reason.
     pub silent: Vec<(Option<NodeId>, String, String)>,
-    pub ignored: Ignored,
+    pub ignored: IgnoredConditions,
 }
 
 impl NodePoller {
@@ -85,12 +85,12 @@ impl NodePoller {
             clients,
             notified,
             found: BTreeMap::new(),
-            ignored: Ignored::default(),
+            ignored: IgnoredConditions::default(),
         })
     }
 
     #[must_use]
-    pub fn ignoring(self, ignored: &Ignored) -> Self {
+    pub fn ignoring(self, ignored: &IgnoredConditions) -> Self {
         Self { ignored: ignored.clone(), ..self }
     }
 
@@ -311,10 +311,15 @@ impl Answers {
 async fn status(client: &OperatorClient) -> Result<Cluster, ClientError> {
     let mut status = client.cluster().await?.value;
     if status.signals.is_none() {
-        let bucket_failure = storage(client).await.map_or_else(Some, |storage| storage?.failure);
-        status.signals = Some(Signals { bucket_failure, ..Signals::default() });
+        status.signals = Some(signals_from(storage(client).await));
     }
     Ok(status)
+}
+
+/// Only a failure that the node reports counts. A call that fails or times out says nothing about the bucket.
+fn signals_from(storage: Result<Option<StorageStatus>, String>) -> Signals {
+    let bucket_failure = storage.ok().flatten().and_then(|storage| storage.failure);
+    Signals { bucket_failure, ..Signals::default() }
 }
 
 /// Where a node stores attachments; `None` for a release that knows no buckets.
@@ -343,6 +348,14 @@ fn host_of(address: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_reported_failure_of_the_bucket_becomes_a_signal() {
+        assert_eq!(signals_from(Err("timed out".to_owned())), Signals::default());
+        assert_eq!(signals_from(Ok(None)), Signals::default());
+        let failing = StorageStatus { failure: Some("403".to_owned()), ..StorageStatus::default() };
+        assert_eq!(signals_from(Ok(Some(failing))).bucket_failure.as_deref(), Some("403"));
+    }
 
     #[test]
     fn host_of_strips_port_and_brackets() {

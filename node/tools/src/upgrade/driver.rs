@@ -351,7 +351,8 @@ impl<F: Fleet> Turn<'_, F> {
         let Some(found) = gated(&survey, node, Gate::Restarted).into_iter().chain(refusal).next() else {
             return Ok(());
         };
-        // The next run must restart this node again, so that it reads the corrected settings.
+        // The next run of a settings rollout restarts this node again. That of a release rollout only verifies it,
+        // because the node has the release already.
         self.rollout.restarting = false;
         self.save()?;
         Err(RolloutError::Faulty(node, Box::new(found)))

@@ -197,6 +197,22 @@ async fn rollout_halts_at_first_node_whose_bucket_fails_and_restarts_it_after_th
 }
 
 #[tokio::test(start_paused = true)]
+async fn release_rollout_stays_halted_until_the_operator_restarts_the_faulty_node() {
+    let mut fleet = SimulatedFleet::new(3, 0);
+    for key in [Key::Wrong, Key::Right] {
+        fleet.new_key = Some(key);
+        let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
+        assert!(matches!(error, RolloutError::Faulty(NodeId(2), _)), "{error:?}");
+    }
+    fleet.change(2, |node| {
+        node.runs += 1;
+        node.bucket = Key::Right;
+    });
+    assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));
+    assert_eq!(fleet.restarted, [2, 3, 1]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn rollout_does_not_start_a_fenced_node() {
     let mut fleet = SimulatedFleet::new(3, 0);
     fleet.starts.insert(2, Start::Crashes);
