@@ -159,6 +159,19 @@ impl Fleet {
         self.wait_ready(which, began).await
     }
 
+    /// Kills all members, and starts them with clocks that are ahead. A running node does not follow a large step.
+    pub(super) async fn restart_ahead(&mut self, ahead_s: i64) -> Result<Duration, RunError> {
+        let members = self.members();
+        for place in &members {
+            self.kill(*place);
+        }
+        let began = Instant::now();
+        for place in &members {
+            self.launch_ahead(*place, ahead_s)?;
+        }
+        self.wait_ready(&members, began).await
+    }
+
     /// Waits until the nodes are ready for officers. Returns the time since `began`.
     async fn wait_ready(&mut self, which: &[usize], began: Instant) -> Result<Duration, RunError> {
         for (_, node) in self.nodes.iter_mut().enumerate().filter(|(number, _)| which.contains(number)) {
@@ -169,8 +182,12 @@ impl Fleet {
 
     /// Starts a node without waiting for it.
     pub(super) fn launch_only(&mut self, place: usize) -> Result<(), RunError> {
+        self.launch_ahead(place, 0)
+    }
+
+    fn launch_ahead(&mut self, place: usize, ahead_s: i64) -> Result<(), RunError> {
         let node = self.nodes.get_mut(place).ok_or_else(|| harness("no such node"))?;
-        bugs::set_clock(&node.spec, 0)?;
+        bugs::set_clock(&node.spec, ahead_s)?;
         let process = node.spec.start().map_err(harness)?;
         if let Some(links) = &self.links {
             links.set_process(place, process.id());

@@ -102,13 +102,7 @@ async fn pass_time(fleet: &mut Fleet, time_ms: u64) -> Result<(), RunError> {
     let before = fleet.public(0)?.status().await.map_err(violation)?.value.index;
     let wanted = before.saturating_add(time_ms.div_ceil(LOG_TIME_STEP_MS_MAX));
     let ahead_s = i64::try_from((time_ms + LOG_TIME_STEP_MS_MAX) / 1_000).map_err(harness)?;
-    // A running node does not follow such a step.
-    let members = fleet.members();
-    for &place in &members {
-        fleet.kill(place);
-        fleet.set_clock(place, ahead_s)?;
-    }
-    fleet.start(&members).await?;
+    fleet.restart_ahead(ahead_s).await?;
     let node = fleet.public(0)?;
     let followed = async || (node.status().await.ok()?.value.index >= wanted).then_some(());
     poll_every(PACE, PATIENCE * 3, followed)
