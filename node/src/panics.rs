@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 static COUNT: AtomicU64 = AtomicU64::new(0);
 
-/// Panics in any thread or task since [`install_hook`], whether or not they were caught.
+/// Panics in any thread or task since the process started, whether or not they were caught.
 pub fn count() -> u64 {
     COUNT.load(Ordering::Relaxed)
 }
