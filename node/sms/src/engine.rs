@@ -27,6 +27,7 @@ use super::responses::{Post, Responses};
 use super::send_url::SendUrl;
 use super::sender::Sender;
 use super::state::{Answer, Record, Route};
+use super::steps::Steps;
 
 /// Limit for the events in the channel, and in one commit.
 const EVENTS_MAX: usize = 1_024;
@@ -81,6 +82,7 @@ pub struct Engine {
     sender: mpsc::Sender<Event>,
     reports: watch::Sender<GatewayReport>,
     warnings: Warnings,
+    steps: Steps,
     began: Instant,
     /// The uptime in milliseconds at which the next upkeep is due. `stop_at` is also an uptime: the deadline of a
     /// requested stop.
@@ -124,6 +126,7 @@ impl Engine {
             sender,
             reports: watch::Sender::default(),
             warnings: Warnings::default(),
+            steps: Steps::default(),
             began: Instant::now(),
             upkeep_at: 0,
             stop_at: None,
@@ -334,10 +337,13 @@ impl Engine {
         self.upkeep_at = uptime + UPKEEP_MS;
         self.submissions.expire(uptime);
         self.answers.expire(uptime);
-        self.messages.expire(now);
-        // Delay reminders while the inbox has unread files, because a missing part may be among them.
-        if uptime >= REMINDER_DELAY_MS && !self.gammu.as_ref().is_some_and(|(inbox, _)| inbox.has_unread()) {
-            self.messages.remind(now);
+        if self.steps.is_settled(now, uptime) {
+            self.messages.expire(now);
+            // Delay reminders while the inbox has unread files, because a missing part may be among them.
+            let has_unread = self.gammu.as_ref().is_some_and(|(inbox, _)| inbox.has_unread());
+            if uptime >= REMINDER_DELAY_MS && !has_unread {
+                self.messages.remind(now);
+            }
         }
         let backlogs = self.gammu.as_mut().map(|(inbox, outbox)| (inbox.backlog(), outbox.backlog()));
         let (inbox, outbox) = backlogs.unwrap_or_default();

@@ -23,6 +23,7 @@ mod responses;
 pub mod send_url;
 mod sender;
 mod state;
+mod steps;
 #[cfg(test)]
 mod tests;
 
