@@ -81,6 +81,8 @@ pub async fn send(
     progress: &ProgressBar,
 ) -> Result<(), Failure> {
     defined.unchanged = comparison.counts.unchanged;
+    let planned = comparison.counts.clone();
+    let mut has_halved = false;
     for body in comparison.bodies() {
         let mut waiting = vec![body];
         while let Some(mut body) = waiting.pop() {
@@ -89,6 +91,7 @@ pub async fn send(
                 Err(error) if is_too_much_work(&error) && body.stations.len() > 1 => {
                     let stations = body.stations.split_off(body.stations.len() / 2);
                     waiting.extend([RegionsBody { regions: Vec::new(), stations }, body]);
+                    has_halved = true;
                 }
                 answer => {
                     defined.add(answer?.value);
@@ -96,6 +99,10 @@ pub async fn send(
                 }
             }
         }
+    }
+    // A refused request may have stored its first stations, which its halves then report as unchanged.
+    if has_halved {
+        *defined = planned;
     }
     Ok(())
 }

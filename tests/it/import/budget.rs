@@ -50,6 +50,7 @@ async fn chain_of_moves_is_refused_below_level_10_and_spread_over_entries_from_t
 async fn importer_halves_a_register_that_exceeds_the_budget() {
     // Checking 500 stations with 30 forms each needs more work than one item may do.
     const CONTESTS: usize = 30;
+    const WITH_FORMS: &str = "3101011002";
     let cluster = Cluster::single().await;
     let contests: Vec<Value> = (0..CONTESTS)
         .map(|number| {
@@ -58,9 +59,12 @@ async fn importer_halves_a_register_that_exceeds_the_budget() {
             contest
         })
         .collect();
-    cluster.load_tables(&regions_csv(&[(VILLAGE, 500)]), &json!({"contests": contests})).await;
+    cluster
+        .load_tables(&regions_csv(&[(VILLAGE, 500), (WITH_FORMS, 500)]), &json!({"contests": contests}))
+        .await;
     let admin = cluster.admin(0).await;
-    let stations: Vec<String> = (1..=500).map(|number| format!("{VILLAGE}{number:03}")).collect();
+    let codes = |village: &'static str| (1..=500).map(move |number| format!("{village}{number:03}"));
+    let stations: Vec<String> = codes(WITH_FORMS).collect();
     for contest in &contests {
         let item = |(number, station): (u32, &String)| {
             let mut item = tests::client::batch_item(
@@ -77,8 +81,9 @@ async fn importer_halves_a_register_that_exceeds_the_budget() {
         stations.iter().map(|code| json!({"code": code, "kind": "home", "registered": 7})).collect();
     let refused = admin.post("/api/v1/master/regions", &json!({"stations": entries})).await;
     assert_eq!(refused.expect_status(409).json()["cause"]["code"], "too_much_work");
-    let rows: Vec<String> = stations.iter().map(|code| format!("{code},7")).collect();
+    // The stations without forms come first, and are stored before the rest is refused.
+    let rows: Vec<String> = codes(VILLAGE).chain(stations).map(|code| format!("{code},7")).collect();
     let file = cluster.write("register.csv", &format!("kode,dpt\n{}\n", rows.join("\n")));
     let loaded = cluster.rakit_json(&["import", "stations", &file]).await.expect_code(0).json();
-    assert_eq!(loaded["changed"], 500, "{loaded}");
+    assert_eq!([&loaded["changed"], &loaded["unchanged"]], [1_000, 0], "{loaded}");
 }
