@@ -88,9 +88,10 @@ impl InjectedBug {
 
     /// Whether the violation `what`, reported by `checker`, counts as detecting this bug.
     ///
-    /// With debug assertions, openraft stops at `LeaderRestore` before a client can see its effect. That panic counts.
+    /// With debug assertions, openraft stops at two of the bugs before a checker can see their effect. That panic counts.
     pub(super) fn is_detected_by(self, checker: &str, what: &str) -> bool {
-        let trips_assertion = cfg!(debug_assertions) && self == Self::LeaderRestore;
+        let trips_assertion =
+            cfg!(debug_assertions) && matches!(self, Self::LeaderRestore | Self::ForgottenVote);
         checker == self.checker() || (trips_assertion && is_openraft_panic(checker, what))
     }
 
@@ -118,7 +119,7 @@ mod tests {
     use super::InjectedBug::{LeaderRestore, StaleRead};
 
     #[test]
-    fn only_leader_restore_is_detected_by_an_openraft_assertion() {
+    fn only_bugs_in_raft_itself_are_detected_by_an_openraft_assertion() {
         let in_openraft =
             "at 9 ms: a panic: log reversion (/src/openraft-0.10.2/src/progress/entry/update.rs:130)";
         let in_cluster = "at 9 ms: a panic: openraft has stopped (cluster/src/propose/mod.rs:1)";
