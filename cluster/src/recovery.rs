@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use store::LogId;
-use store::restore::SurvivorReport;
+use store::restore::{FenceKind, SurvivorReport};
 
 use crate::member::{Member, MemberRole};
 use crate::quorum::is_majority;
@@ -84,14 +84,17 @@ pub fn first_membership(voters: &[Member]) -> Result<Bytes, String> {
 /// Plans a recovery. All `survivors` must be from the same cluster and epoch. The plan uses the membership stored on
 /// the usable survivor with the newest log.
 pub fn plan(survivors: &[SurvivorReport]) -> Result<RecoveryPlan, String> {
-    let has_lost = |one: &SurvivorReport| one.fence.as_ref().is_some_and(|fence| fence.lost_entries);
+    let is_fenced = |one: &SurvivorReport, kind| one.fence.as_ref().is_some_and(|fence| fence.kind == kind);
+    let has_lost = |one: &SurvivorReport| is_fenced(one, FenceKind::LostEntries);
     let saw_rollback = |one: &SurvivorReport| one.fence.is_some() && !has_lost(one);
     let is_usable = |one: &SurvivorReport| (one.faults.is_empty() || one.state_only) && !has_lost(one);
     let usable = survivors.iter().enumerate().filter(|(_, one)| is_usable(one));
-    // A node that saw others lose entries comes first, because their logs can look newer than its own. Ties go to the
-    // first survivor: the operator lists the preferred one first.
-    let best =
-        usable.rev().max_by_key(|(_, one)| (saw_rollback(one), one.last)).map(|(position, _)| position);
+    // The logs of old copies and of their followers can look newer than an intact one.
+    let rank = |one: &SurvivorReport| {
+        (is_fenced(one, FenceKind::Intact), !is_fenced(one, FenceKind::FollowedOldCopy), one.last)
+    };
+    // Ties go to the first survivor: the operator lists the preferred one first.
+    let best = usable.rev().max_by_key(|(_, one)| rank(one)).map(|(position, _)| position);
     let histories_differ = survivors.iter().any(saw_rollback);
     let kept = best.and_then(|position| survivors.get(position));
     let known = match kept {
@@ -204,13 +207,13 @@ mod tests {
         assert!(plan.acknowledged_may_be_lost);
     }
 
-    fn fenced(survivor: SurvivorReport, lost_entries: bool) -> SurvivorReport {
-        SurvivorReport { fence: Some(Fence { reason: String::new(), lost_entries }), ..survivor }
+    fn fenced(survivor: SurvivorReport, kind: FenceKind) -> SurvivorReport {
+        SurvivorReport { fence: Some(Fence { reason: String::new(), kind }), ..survivor }
     }
 
     #[test]
     fn plan_never_uses_survivor_that_lost_entries() {
-        let old_copy = || fenced(survivor(1, 3, (9, 900)), true);
+        let old_copy = || fenced(survivor(1, 3, (9, 900)), FenceKind::LostEntries);
         let both = plan(&[old_copy(), survivor(2, 3, (3, 91))]).unwrap();
         assert_eq!((both.best, both.majority_lives, both.committed.index), (Some(1), false, 90));
         assert_eq!(plan(&[old_copy()]).unwrap().best, None);
@@ -220,10 +223,21 @@ mod tests {
 
     #[test]
     fn plan_prefers_intact_node_to_majority_of_old_copies() {
-        let intact = fenced(survivor(3, 3, (3, 91)), false);
+        let intact = fenced(survivor(3, 3, (3, 91)), FenceKind::Intact);
         let plan = plan(&[survivor(1, 3, (4, 95)), survivor(2, 3, (4, 95)), intact]).unwrap();
         assert_eq!((plan.best, plan.kept.index, plan.committed.index), (Some(2), 91, 90));
         assert!(plan.histories_differ && !plan.majority_lives && plan.acknowledged_may_be_lost);
+    }
+
+    #[test]
+    fn plan_uses_follower_of_an_old_copy_last() {
+        let follower = || fenced(survivor(1, 5, (4, 91)), FenceKind::FollowedOldCopy);
+        let was_down = || survivor(2, 5, (3, 100));
+        for intact in [fenced(was_down(), FenceKind::Intact), was_down()] {
+            let plan = plan(&[follower(), intact]).unwrap();
+            assert_eq!((plan.best, plan.kept.index, plan.histories_differ), (Some(1), 100, true));
+        }
+        assert_eq!(plan(&[follower()]).unwrap().best, Some(0));
     }
 
     #[test]

@@ -8,6 +8,7 @@ use std::ops::{Bound, RangeBounds};
 
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
+use store::restore::LEADER_LACKS_ENTRY;
 use store::{Engine, FlushCallback, Log, LogId, Machine, StoreError};
 use tokio::sync::oneshot;
 
@@ -101,7 +102,7 @@ impl<E: Engine> RaftLogStorage<TypeConfig> for LogStore<E> {
             committed.zip(self.log.state().last).filter(|(id, last)| id.contradicts(*last))
         {
             let reason = format!(
-                "entry {} was committed, and the new leader lacks it: keep this data, stop all nodes, and follow \
+                "entry {} {LEADER_LACKS_ENTRY}: keep this data, stop all nodes, and follow \
                  docs/operating/rolled-back.md",
                 lost.index
             );

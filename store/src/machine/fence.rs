@@ -12,8 +12,33 @@ const FILE: &str = "FENCED";
 /// The first line of the file. The reason follows it.
 const PREFIX: &str = "rakit fenced 1\n";
 
-/// Part of the reason of a node that lost entries. Every other reason comes from a node that kept them.
+/// Part of the reason of [`FenceKind::LostEntries`].
 pub const LOST_ENTRY: &str = "was acknowledged here and is lost";
+/// Part of the reason of [`FenceKind::FollowedOldCopy`].
+pub const LEADER_LACKS_ENTRY: &str = "was committed, and the new leader lacks it";
+
+/// What a fenced node found.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum FenceKind {
+    /// This node lost entries.
+    LostEntries,
+    /// Its leader lost entries, and its log already continues with that leader's.
+    FollowedOldCopy,
+    /// Other nodes lost entries that this node has.
+    Intact,
+}
+
+impl FenceKind {
+    pub(crate) fn of(reason: &str) -> Self {
+        if reason.contains(LOST_ENTRY) {
+            Self::LostEntries
+        } else if reason.contains(LEADER_LACKS_ENTRY) {
+            Self::FollowedOldCopy
+        } else {
+            Self::Intact
+        }
+    }
+}
 
 pub(crate) fn read<D: Disk>(disk: &D) -> Result<Option<String>, StoreError> {
     read_reason(disk, FILE, PREFIX)

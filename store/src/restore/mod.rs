@@ -26,7 +26,7 @@ use crate::machine::{Sums, recompute, sums};
 use crate::snapshot::CHUNK_BYTES_MAX;
 use crate::{directory, keys, log};
 
-pub use crate::machine::fence::LOST_ENTRY;
+pub use crate::machine::fence::{FenceKind, LEADER_LACKS_ENTRY, LOST_ENTRY};
 pub use crate::records::INDEX_LEAP;
 pub use attachments::lost_attachments;
 pub use replay::{BAD_ENTRIES_MAX, BadEntry};

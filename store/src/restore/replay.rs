@@ -104,7 +104,8 @@ impl<D: Disk> Survivor<D> {
         let names =
             self.disk.list(&self.state).map_err(StoreError::file(format!("reading {}", self.state)))?;
         for name in names.iter().filter(|name| !is_info_log_or_lock(name)) {
-            let (from, to) = (format!("{}/{name}", self.state), format!("{state}/{name}"));
+            let from = format!("{}/{name}", self.state);
+            let to = format!("{state}/{name}");
             if link_tables && name.rsplit('.').next() == Some("sst") {
                 disk.refer(&to, &self.disk, &from).map_err(StoreError::file(format!("linking {from}")))?;
             } else {

@@ -54,8 +54,7 @@ pub struct SurvivorReport {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Fence {
     pub reason: String,
-    /// Whether this node lost entries. Otherwise it found that other nodes did.
-    pub lost_entries: bool,
+    pub kind: fence::FenceKind,
 }
 
 /// A stopped node's data directory, after `examine` has checked it. This value holds the directory's lock.
@@ -92,8 +91,7 @@ impl<D: Disk> Survivor<D> {
             membership: record.membership.unwrap_or_default(),
             faults: Vec::new(),
             state_only: false,
-            fence: fence::read(&disk)?
-                .map(|reason| Fence { lost_entries: reason.contains(fence::LOST_ENTRY), reason }),
+            fence: fence::read(&disk)?.map(|reason| Fence { kind: fence::FenceKind::of(&reason), reason }),
         };
         if hash != record.hash {
             report.faults.push("its rows do not match their stored hash".to_owned());

@@ -8,6 +8,7 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::{Value, json};
 use store::RocksDisk;
+use store::restore::FenceKind;
 use store::restore::{BadEntry, SurvivorReport};
 use tally::ids::hex;
 
@@ -45,7 +46,10 @@ pub(super) fn majority_lives(assessment: &RecoveryAssessment) -> Failure {
 }
 
 pub(super) fn none_is_sound(assessment: &RecoveryAssessment) -> Failure {
-    if assessment.reports().any(|report| report.fence.as_ref().is_some_and(|fence| fence.lost_entries)) {
+    if assessment
+        .reports()
+        .any(|report| report.fence.as_ref().is_some_and(|fence| fence.kind == FenceKind::LostEntries))
+    {
         return Failure::precondition(text!(
             "data ini kehilangan entri yang sudah diakuinya; pakai direktori simpul yang utuh, dan ikuti docs/operating/rolled-back.md",
             "this data lost entries that it had acknowledged; use the directory of an intact node, and follow docs/operating/rolled-back.md"
