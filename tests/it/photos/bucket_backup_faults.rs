@@ -239,6 +239,11 @@ async fn backups_work_under_object_lock_with_a_key_that_cannot_delete() {
     site.settings.extend(site.store.key_without_delete().await.unwrap());
     let checked = site.check().await.expect_code(0);
     assert!(checked.stdout.contains("this key cannot delete"), "{checked:?}");
+    site.settings.push(("RAKIT_BUCKET_URL".to_owned(), BACKUPS.to_owned()));
+    let file = site.world.cluster.nodes()[0].settings();
+    let for_photos = site.rakit(&["config", "check", text(&file)]).await.expect_code(5);
+    assert!(for_photos.stdout.contains("this key cannot delete"), "{for_photos:?}");
+    site.settings.pop();
 
     site.report_large().await;
     site.back_up().await.expect_code(0);

@@ -65,7 +65,8 @@ pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
 fn check(file: &Path, set: &[String], output: &Output) -> Result<(), Failure> {
     let settings = settings::load(file, set)?;
     check_filter(&settings.telemetry.filter)?;
-    let Findings { faults, warnings } = findings(&settings);
+    let is_for_backups = set.iter().any(|setting| setting.trim_start().starts_with("bucket.url"));
+    let Findings { faults, warnings } = findings(&settings, is_for_backups);
     for warning in &warnings {
         output.note(&text!("peringatan: {warning}", "warning: {warning}"));
     }
@@ -82,10 +83,10 @@ fn check(file: &Path, set: &[String], output: &Output) -> Result<(), Failure> {
     )))
 }
 
-fn findings(settings: &Settings) -> Findings {
+fn findings(settings: &Settings, is_for_backups: bool) -> Findings {
     let mut findings = Findings { warnings: settings::misspelt_variables(), ..Findings::default() };
     findings.faults.extend(file_system::check(&settings.node.data).err().map(|failure| failure.to_string()));
-    match check_bucket(settings) {
+    match check_bucket(settings, is_for_backups) {
         Ok(warnings) => findings.warnings.extend(warnings),
         Err(failure) => findings.faults.push(failure.to_string()),
     }
@@ -116,8 +117,8 @@ fn findings(settings: &Settings) -> Findings {
 }
 
 /// Tries the requests of photos and backups, and returns warnings. An edge only lists, because it needs no write
-/// permission.
-fn check_bucket(settings: &Settings) -> Result<Vec<String>, Failure> {
+/// permission. The key of a node must be able to delete, and that of backups need not.
+fn check_bucket(settings: &Settings, is_for_backups: bool) -> Result<Vec<String>, Failure> {
     if settings.bucket.url.is_empty() {
         return Ok(Vec::new());
     }
@@ -133,10 +134,14 @@ fn check_bucket(settings: &Settings) -> Result<Vec<String>, Failure> {
         }
         let capabilities = bucket.check_files().await.map_err(failed)?;
         if !capabilities.can_delete {
-            warnings.push(text!(
+            let cause = text!(
                 "{url}: kunci ini tidak dapat menghapus; cukup untuk cadangan, tetapi tidak untuk foto, `backup prune` dan `publish`",
                 "{url}: this key cannot delete; that suits backups, but not photos, `backup prune` or `publish`"
-            ));
+            );
+            if !is_for_backups {
+                return Err(Failure::unavailable(cause));
+            }
+            warnings.push(cause);
         }
         if !capabilities.has_ranges {
             warnings.push(text!(
