@@ -14,7 +14,7 @@ use serde_json::Value;
 use tests::cluster::Cluster;
 use tests::files::text;
 use tests::program::{run, write_file};
-use tests::wait;
+use tests::{client, wait};
 use tokio::process::Command;
 
 /// Waits until every outlet of `node` shows the condition, and both commands exit with `exit`. `words` are a part of
@@ -147,7 +147,6 @@ async fn rehearsal_and_missing_scanner_are_notices_that_change_no_exit_code() {
 }
 
 #[tokio::test]
-#[ignore = "needs a C compiler"]
 async fn step_of_the_clock_is_a_fault_until_the_clock_is_corrected() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = Cluster::alone(&std::env::temp_dir(), super::wrong_clock(folder.path()).await).await;
@@ -155,4 +154,47 @@ async fn step_of_the_clock_is_a_fault_until_the_clock_is_corrected() {
     assert_shown(&cluster, 0, "clock-step", "melompat", 3).await;
     fs::remove_file(folder.path().join("clock")).unwrap();
     wait::until("health", async || (cluster.rakit(&["health"]).await.code == 0).then_some(())).await;
+}
+
+#[tokio::test]
+async fn log_time_ahead_of_a_corrected_clock_is_a_fault() {
+    let folder = tempfile::tempdir().unwrap();
+    let clock = super::wrong_clock(folder.path()).await;
+    write_file(&folder.path().join("clock"), &super::DAY_S.to_string());
+    let mut cluster = Cluster::alone(&std::env::temp_dir(), clock).await;
+    cluster.load(&VILLAGES).await;
+    cluster.kill(0).await;
+    fs::remove_file(folder.path().join("clock")).unwrap();
+    cluster.start(0);
+    assert_shown(&cluster, 0, "log-time-ahead", "detik di depan jam", 3).await;
+}
+
+#[tokio::test]
+#[ignore = "needs root"]
+async fn failed_snapshot_is_a_fault_until_one_is_built() {
+    let cluster = Cluster::single_with_register().await;
+    let place = cluster.nodes()[0].dir.join("data/snapshots");
+    fs::create_dir_all(&place).unwrap();
+    run(Command::new("mount").args(["-t", "tmpfs", "-o", "size=4k", "tmpfs", text(&place)]))
+        .await
+        .expect_code(0);
+    let disk = SmallDisk(&place);
+    let url = format!("{}/api/v1/cluster/snapshot", cluster.nodes()[0].ops);
+    let build = async || client::send(cluster.http().post(&url)).await.unwrap();
+    build().await.expect_status(500);
+    assert_shown(&cluster, 0, "snapshot", "tidak dapat membuat snapshot", 3).await;
+
+    drop(disk);
+    build().await.expect_status(200);
+    wait::until("health", async || (cluster.rakit(&["health"]).await.code == 0).then_some(())).await;
+}
+
+#[tokio::test]
+async fn lost_voters_are_a_fault_in_every_outlet() {
+    let cluster = Cluster::empty().await;
+    let leader = cluster.leader().await;
+    cluster.kill((leader + 1) % 3).await;
+    assert_shown(&cluster, leader, "silent", "tidak menjawab", 3).await;
+    cluster.kill((leader + 2) % 3).await;
+    assert_shown(&cluster, leader, "no-leader", "idak ada pemimpin", 3).await;
 }
