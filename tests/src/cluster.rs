@@ -14,7 +14,8 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::client::{self, Answer, Officer};
-use crate::program::{command, path_of, write_file};
+use crate::files::text;
+use crate::program::{command, path_of, rakit, write_file};
 use crate::{process, wait};
 
 /// A running cluster. It uses the newest feature level unless the constructor is given another level. The fields are
@@ -360,6 +361,14 @@ impl Drop for Cluster {
             print_logs(self.folder.path());
         }
     }
+}
+
+/// Restores the newest backup as a cluster of one node, which is not started.
+pub async fn restore(backups: &Path, target: &Path) -> Node {
+    let port = ports::free(1).unwrap().to_string();
+    let mut words = vec!["restore", text(backups), "--cluster-dir", text(target)];
+    words.extend(["--nodes", "1", "--base-port", &port, "--json"]);
+    node::parse(&path_of("rakit"), &rakit(words).await.expect_code(0).stdout).unwrap().remove(0)
 }
 
 /// Starts nodes that belong to no [`Cluster`], such as restored ones, and waits until all are ready.

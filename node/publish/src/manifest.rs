@@ -5,7 +5,10 @@
 //! is rejected.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
+use node_setup::failure::Failure;
+use node_setup::text;
 use serde::{Deserialize, Serialize};
 
 use super::address::SitePath;
@@ -29,6 +32,27 @@ pub struct State {
     pub depth: Depth,
     pub sirekap: bool,
     pub contests: Vec<ContestState>,
+}
+
+impl State {
+    /// Refuses to replace this version, which is stored at `place`, by one of an earlier epoch of its cluster. Either
+    /// the nodes are left over from before a recovery, or the version is from a drill. Only the operator knows which.
+    pub(crate) fn check_epoch(
+        &self,
+        place: impl Display,
+        cluster: &str,
+        epoch: u64,
+        take_over: Option<&str>,
+    ) -> Result<(), Failure> {
+        let shown = self.epoch;
+        if self.cluster != cluster || epoch >= shown || take_over == Some(cluster) {
+            return Ok(());
+        }
+        Err(Failure::unavailable(text!(
+            "{place}: berisi epoch {shown}, sedangkan simpul menjawab dengan epoch {epoch}; bila epoch {shown} hanya latihan, hentikan penerbitnya, lalu ganti situsnya dengan --take-over {cluster}",
+            "{place}: holds epoch {shown}, but the nodes answer with epoch {epoch}; if epoch {shown} was a drill, stop its publisher and replace its site with --take-over {cluster}"
+        )))
+    }
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]

@@ -117,7 +117,8 @@ impl Mirror {
                 "{url}: holds cluster {ours}, not {theirs}; choose another prefix, or if that cluster has ended, replace its site with --take-over {ours}"
             )));
         }
-        if ours == theirs && (next.epoch, next.index) < (shown.epoch, shown.index) {
+        shown.check_epoch(url, theirs, next.epoch, self.take_over.as_deref())?;
+        if ours == theirs && next.epoch == shown.epoch && next.index < shown.index {
             return Err(Failure::unavailable(text!(
                 "{url}: isinya lebih baru daripada jawaban simpul, jadi tidak diubah",
                 "{url}: its content is newer than the answers of the nodes, so it stays"

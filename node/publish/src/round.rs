@@ -214,6 +214,7 @@ impl Publication {
                     "{root}: holds cluster {ours}, not {theirs}; choose another directory, or replace its site with --take-over {ours}"
                 )));
             }
+            base.manifest.state.check_epoch(root, theirs, status.epoch, self.take_over.as_deref())?;
             // Any old file may show forms that a restore or recovery lost, so none may serve as a fallback. Only
             // attachments are reused: they are named by their content, and published only if a form names them.
             base.manifest.entries.retain(|path, _| path.is_attachment());

@@ -3,11 +3,11 @@
 use std::process::Command;
 
 use kit::command::CommandOutput;
-use kit::node::{self, Node};
-use tests::cluster::serve;
+use kit::node::Node;
+use tests::cluster::{restore, serve};
 use tests::files::text;
 use tests::pictures::photo;
-use tests::program::{path_of, rakit};
+use tests::program::rakit;
 use tests::wait;
 
 use super::{
@@ -56,21 +56,8 @@ async fn drill_stores_no_verdict_and_takes_over_from_a_living_owner_only_with_th
     let document = suspect_document(&officer, 0).await;
     let [backups, target] = ["backups", "drill"].map(|name| world.cluster.folder().join(name));
     rakit(["backup", text(&backups), "--ops", &live.ops]).await.expect_code(0);
-    let port = kit::ports::free(1).unwrap().to_string();
-    let words = [
-        "restore",
-        text(&backups),
-        "--cluster-dir",
-        text(&target),
-        "--nodes",
-        "1",
-        "--base-port",
-        &port,
-        "--json",
-    ];
-    let restored = rakit(words).await.expect_code(0);
     let environment = live.environment.clone();
-    let drill = Node { environment, ..node::parse(&path_of("rakit"), &restored.stdout).unwrap().remove(0) };
+    let drill = Node { environment, ..restore(&backups, &target).await };
     let _process = serve(std::slice::from_ref(&drill)).await;
 
     expect_alarm(&drill, "In a drill").await;

@@ -1,13 +1,14 @@
 //! The static site in a bucket.
 
 use kit::command::CommandOutput;
+use kit::node::Node;
 use kit::seaweed::Seaweed;
 use serde_json::Value;
 use tests::client::send;
-use tests::cluster::serve;
+use tests::cluster::{restore, serve};
 use tests::files::text;
 use tests::pictures::sha256;
-use tests::program::{command, path_of, rakit, run};
+use tests::program::{command, rakit, run};
 
 use super::{World, name, named_photo, object_store};
 
@@ -81,19 +82,7 @@ async fn restored_cluster_replaces_the_prefix_only_with_take_over() {
     let before = assert_whole(&world, &store).await;
     assert!(store.has(&lost).await);
 
-    let port = kit::ports::free(1).unwrap().to_string();
-    let words = [
-        "restore",
-        text(&backups),
-        "--cluster-dir",
-        text(&target),
-        "--nodes",
-        "1",
-        "--base-port",
-        &port,
-        "--json",
-    ];
-    let nodes = kit::node::parse(&path_of("rakit"), &rakit(words).await.expect_code(0).stdout).unwrap();
+    let nodes = [restore(&backups, &target).await];
     let _processes = serve(&nodes).await;
     let mut again = command();
     again.args(["publish", "--upload", SITE, "--depth", "station", "--photos", "--dir", text(&dir)]);
@@ -105,4 +94,40 @@ async fn restored_cluster_replaces_the_prefix_only_with_take_over() {
     assert_ne!(assert_whole(&world, &store).await["cluster"], before["cluster"]);
     assert!(!store.has(&lost).await);
     assert!(publish(&world, &store, SITE, &[]).await.expect_code(5).stderr.contains("holds cluster"));
+}
+
+#[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
+async fn live_cluster_takes_its_site_back_from_a_recovered_copy() {
+    let (store, world) = (object_store().await, World::with(3, Vec::new()).await);
+    let (live, copy) = (&world.cluster.nodes()[0], &mut world.cluster.nodes()[2].clone());
+    // The live nodes would stop if they reached the later epoch.
+    let elsewhere = format!("127.0.0.1:{}", kit::ports::free(1).unwrap());
+    copy.environment.push(("RAKIT_LISTENERS_PEER_ADDRESS".to_owned(), elsewhere));
+    world.cluster.equal_state().await;
+    world.cluster.kill(2).await;
+    let (old, settings) = (copy.dir.join("data-old"), copy.settings());
+    std::fs::rename(copy.dir.join("data"), &old).unwrap();
+    let plan = rakit(["recover", "plan", text(&old), "--json"]).await.expect_code(0).json();
+    let mut words = vec!["recover", "apply", "--from", text(&old), "--config", text(&settings)];
+    words.extend(["--name", plan["name"].as_str().unwrap(), "--unreachable", "1", "--unreachable", "2"]);
+    rakit(words).await.expect_code(0);
+    let _process = serve(std::slice::from_ref(copy)).await;
+    world.cluster.ready(0).await;
+
+    let upload = async |node: &Node, dir: &str, flags: &[&str]| {
+        let mut publish = command();
+        publish.args(["publish", "--upload", "s3://foto/situs", "--public", &node.public, "--dir"]);
+        run(publish.arg(world.cluster.folder().join(dir)).args(flags).envs(store.settings())).await
+    };
+    upload(live, "live", &[]).await.expect_code(0);
+    upload(copy, "drill", &[]).await.expect_code(0);
+    let id = plan["cluster"].as_str().unwrap();
+    // The prefix has the later epoch in the first case, and the directory in the second.
+    for dir in ["live", "drill"] {
+        let refused = upload(live, dir, &[]).await.expect_code(4);
+        assert!(refused.stderr.contains(&format!("--take-over {id}")), "{refused:?}");
+        upload(live, dir, &["--take-over", id]).await.expect_code(0);
+        upload(live, dir, &[]).await.expect_code(0);
+    }
 }

@@ -3,9 +3,9 @@
 use std::fs;
 
 use kit::country::stations;
-use tests::cluster::{Cluster, serve};
+use tests::cluster::{Cluster, restore, serve};
 use tests::files::text;
-use tests::program::{path_of, rakit};
+use tests::program::rakit;
 use tests::wait;
 
 use super::{publish, report, shown, whole};
@@ -31,19 +31,7 @@ async fn restored_cluster_continues_the_directory_and_others_need_the_flag() {
     let forms = || [0, 1].map(|station| is_shown(&stations()[station]));
     assert_eq!(forms(), [true, true]);
 
-    let port = kit::ports::free(1).unwrap().to_string();
-    let words = [
-        "restore",
-        text(&backups),
-        "--cluster-dir",
-        text(&target),
-        "--nodes",
-        "1",
-        "--base-port",
-        &port,
-        "--json",
-    ];
-    let nodes = kit::node::parse(&path_of("rakit"), &rakit(words).await.expect_code(0).stdout).unwrap();
+    let nodes = [restore(&backups, &target).await];
     let (_processes, new) = (serve(&nodes).await, &nodes[0].public);
     for path in ["/log/checkpoint", "/log/totals"] {
         wait::signed_note(old.http(), &format!("{new}{path}"), 1, None).await;

@@ -35,8 +35,8 @@ pub struct Arguments {
     /// | Unggah juga setiap versi ke alamat S3 ini
     #[arg(long, value_name = "URL")]
     upload: Option<String>,
-    /// Replace the site of this other cluster; a cluster that was restored from it needs this only for --upload
-    /// | Ganti situs milik klaster lain ini; klaster yang dipulihkan darinya hanya memerlukannya untuk --upload
+    /// Replace the site of this other cluster, or of a later epoch; a cluster that was restored from it needs this only for --upload
+    /// | Ganti situs milik klaster lain ini, atau milik epoch yang lebih baru; klaster yang dipulihkan darinya hanya memerlukannya untuk --upload
     #[arg(long, value_name = "CLUSTER")]
     take_over: Option<String>,
     #[command(flatten)]
