@@ -5,14 +5,16 @@ use tokio::net::TcpStream;
 
 use super::Workplace;
 
+async fn wait_for_first_page(place: &Workplace) {
+    let is_served = async || place.public_status().await.filter(|status| *status == 200);
+    tests::wait::until("the first page", is_served).await;
+}
+
 #[tokio::test]
-async fn bad_host_header_or_refused_body_gets_an_error_response() {
+async fn bad_host_header_gets_an_error_response() {
     let place = Workplace::init(1).await;
     let _node = place.serve("").await;
-    tests::wait::until("the first page", async || {
-        place.public_status().await.filter(|status| *status == 200)
-    })
-    .await;
+    wait_for_first_page(&place).await;
     for (head, status) in
         [("1.1", 400), ("1.1\r\nHost: a\r\nHost: b", 400), ("1.1\r\nHost: a", 200), ("1.0", 200)]
     {
@@ -22,7 +24,14 @@ async fn bad_host_header_or_refused_body_gets_an_error_response() {
         stream.read_exact(&mut line).await.unwrap();
         assert!(line.ends_with(status.to_string().as_bytes()), "{head}: {}", String::from_utf8_lossy(&line));
     }
+}
 
+#[tokio::test]
+#[ignore = "needs curl"]
+async fn refused_body_gets_an_error_response() {
+    let place = Workplace::init(1).await;
+    let _node = place.serve("").await;
+    wait_for_first_page(&place).await;
     place.shell("head -c 3000000 /dev/zero >body").await.expect_code(0);
     for (path, kind, status) in [
         ("batches", "application/json", 401),
