@@ -18,6 +18,7 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
+use store::restore::LOST_ENTRY;
 use store::{Engine, Log, Machine};
 use tokio::sync::oneshot;
 
@@ -123,6 +124,33 @@ impl<E: Engine> Client<E> {
         let answer = self.control.link.call(route, frame, self.control.deadline).await;
         let answer = answer.and_then(|frame| response.decode(frame).map_err(PeerError::broken));
         answer.map_err(|error| rpc_error(&error, action, &self.control))
+    }
+
+    /// Asks the peer for a vote or a pre-vote. Fences this node if the response shows that it forgot an election.
+    ///
+    /// openraft would adopt the forgotten vote and remain a candidate of its earlier term, which it could still win.
+    async fn request_vote(
+        &self,
+        route: Route,
+        action: RPCTypes,
+        request: &VoteRequest<TypeConfig>,
+    ) -> Rpc<VoteResponse<TypeConfig>> {
+        let frame = wire::vote::REQUEST.encode(&VoteFrame::of(request));
+        let response = self.ask(route, frame, action, &wire::vote::RESPONSE).await?;
+        let peer_vote = store_vote(&response.vote);
+        // A candidate saves its vote before it asks for others. So no peer can vote for this node in a later term.
+        let is_forgotten = |own: Option<store::Vote>| own.unwrap_or_default().term < peer_vote.term;
+        if peer_vote.node == self.control.node && self.log.vote().is_ok_and(is_forgotten) {
+            self.machine.set_fence(&format!(
+                "the vote of term {} {LOST_ENTRY}: this data must not be used any more; move it away and rejoin \
+                 under a new number. If a majority is affected, follow docs/operating/rolled-back.md",
+                peer_vote.term
+            ));
+        }
+        match self.machine.fence() {
+            Some(reason) => Err(rpc_error(&PeerError::Unreachable(reason.to_owned()), action, &self.control)),
+            None => Ok(response),
+        }
     }
 
     /// Brings the peer up to the snapshot's index. If the log still has every entry that the peer lacks, sends those
@@ -259,8 +287,7 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         request: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Rpc<VoteResponse<TypeConfig>> {
-        let frame = wire::vote::REQUEST.encode(&VoteFrame::of(&request));
-        self.ask(Route::Vote, frame, RPCTypes::Vote, &wire::vote::RESPONSE).await
+        self.request_vote(Route::Vote, RPCTypes::Vote, &request).await
     }
 
     async fn pre_vote(
@@ -268,8 +295,7 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         request: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Rpc<VoteResponse<TypeConfig>> {
-        let frame = wire::vote::REQUEST.encode(&VoteFrame::of(&request));
-        self.ask(Route::PreVote, frame, RPCTypes::PreVote, &wire::vote::RESPONSE).await
+        self.request_vote(Route::PreVote, RPCTypes::PreVote, &request).await
     }
 
     async fn full_snapshot(

@@ -41,6 +41,7 @@ pub(crate) fn attachment_refs(item: &Item) -> Option<AttachmentRefs<'_>> {
         | FormStep::Certify { .. }
         | FormStep::Approve { .. }
         | FormStep::Complain { .. }
+        | FormStep::Undo { .. }
         | FormStep::AnswerComplaint { .. } => None,
     }
 }

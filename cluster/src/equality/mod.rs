@@ -5,6 +5,7 @@
 //! still appends and votes.
 
 mod comparison;
+pub(crate) mod party_totals;
 pub(crate) mod scrubber;
 
 use std::collections::BTreeMap;

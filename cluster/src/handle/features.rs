@@ -12,7 +12,7 @@ use crate::adapter::RaftHandle;
 use crate::admission::Admission;
 use crate::attachments::Attachments;
 use crate::disk::DiskMonitor;
-use crate::equality::{Equality, scrubber};
+use crate::equality::{Equality, party_totals, scrubber};
 use crate::fitness::Fitness;
 use crate::followers::Followers;
 use crate::freshness::Freshness;
@@ -208,6 +208,7 @@ impl<E: Engine> Features<E> {
         supervise("disk", (monitor(), self.disk.clone()), |(monitor, disk)| monitor.watch_disk(disk));
         let state = (monitor(), self.equality.clone());
         supervise("equality", state, |(monitor, equality)| monitor.watch_state(equality));
+        party_totals::spawn(node.clone());
         scrubber::spawn(&self.equality)?;
         Watchdog::new(self.raft.clone(), node.clone(), self.admission.clone(), self.transfer.clone())
             .spawn(configured_election_max_ms)

@@ -119,9 +119,11 @@ impl<E: Engine> Proposals<E> {
         let bytes = items.iter().map(weight).sum();
         match principal {
             Principal::Public => self.admission.enter_idle(count, bytes),
-            Principal::System | Principal::Operator | Principal::Session { .. } | Principal::Sms { .. } => {
-                self.admission.enter(count, bytes)
-            }
+            Principal::System
+            | Principal::Operator
+            | Principal::Session { .. }
+            | Principal::Import { .. }
+            | Principal::Sms { .. } => self.admission.enter(count, bytes),
         }
     }
 
@@ -222,12 +224,13 @@ impl<E: Engine> Proposals<E> {
         // and operator entries skip the queue: they are few, and queued writes may depend on them.
         let _slot = match proposal.header.principal {
             Principal::System | Principal::Operator => None,
-            Principal::Session { .. } | Principal::Sms { .. } | Principal::Public => {
-                match self.admission.queue().enter(deadline).await {
-                    Ok(slot) => Some(slot),
-                    Err(QueueOverload) => return Attempt::Refused(ProposeError::Overloaded),
-                }
-            }
+            Principal::Session { .. }
+            | Principal::Import { .. }
+            | Principal::Sms { .. }
+            | Principal::Public => match self.admission.queue().enter(deadline).await {
+                Ok(slot) => Some(slot),
+                Err(QueueOverload) => return Attempt::Refused(ProposeError::Overloaded),
+            },
         };
         // A quarantined state would give wrong answers, so leave the write to the next leader.
         if self.admission.is_held() || self.node.machine().is_quarantined() {

@@ -126,6 +126,7 @@ fn step_bytes(step: &FormStep) -> usize {
         FormStep::Hold { reason, .. }
         | FormStep::Release { reason, .. }
         | FormStep::Certify { reason, .. }
+        | FormStep::Undo { reason, .. }
         | FormStep::Approve { reason, .. } => reason.len(),
         FormStep::Complain { complaint, .. } => complaint.text.len(),
         FormStep::AnswerComplaint { text, .. } => text.len(),

@@ -5,9 +5,14 @@ use std::time::Duration;
 use store::MemoryDisk;
 use store::codec::{decode_row, encode_row};
 use store::engine::{Batch, Disk, Engine as _, OpenMode, Purpose, Reader as _};
-use tally::command::Command;
-use tally::ids::NodeId;
+use tally::aggregate::Aggregate;
+use tally::command::{Command, Principal};
+use tally::contest::Contest;
+use tally::ids::{ContestId, NodeId};
+use tally::query::StateQueries as _;
+use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
+use tally::sample;
 
 use super::harness::{TIMEOUT, World, settings, until, write};
 use crate::{Cluster, ReadError, ReadMode, Scrub, Settings};
@@ -126,4 +131,33 @@ async fn equal_states_pass_every_comparison() {
         let equality = node.equality();
         assert_eq!((equality.quarantine, equality.differing, equality.split), (None, Vec::new(), None));
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn node_rebuilds_party_totals_that_differ_from_its_stored_sums() {
+    let scrub = Scrub { interval: Duration::from_millis(50), ..Scrub::default() };
+    let world = World::of(1).await;
+    let id = ContestId::parse("pdpd-0").unwrap();
+    let contest = Command::DefineContest(Contest { id, kind: "pdpd".to_owned(), ..sample::contest() });
+    world.node(1).propose(Principal::Operator, vec![sample::item(contest)]).await.remove(0).unwrap();
+    world.kill(1).await;
+    let node = world.start(Settings { scrub, ..settings(1) }).await;
+    node.wait_ready(TIMEOUT).await.unwrap();
+    write(&node, world.item()).await;
+    let checks = || node.machine().party_totals_checks();
+    until("two checks", || checks().checks >= 2).await;
+    assert_eq!(checks().rebuilds, 0);
+
+    // The sums in memory never learn of this row. Views read it after the next flush.
+    let nation = RegionCode::NATION;
+    let key = [&[0x19][..], &id.bytes()[..], &[0], &nation.number().to_be_bytes()].concat();
+    let mut batch = Batch::new();
+    batch.put(key, encode_row(&Row::Aggregate(Aggregate { reported: 5, ..Aggregate::default() })));
+    world.disk(1).database("state-000001").unwrap().write(&batch).unwrap();
+    write(&node, world.item()).await;
+    node.machine().flush().unwrap();
+    until("the rebuild", || checks().rebuilds == 1).await;
+    let view = node.machine().view();
+    let sums = view.catalog().election_of(&id).unwrap().aggregate(nation, |id| view.aggregate(id, nation));
+    assert_eq!(sums.unwrap().unwrap().reported, 5);
 }

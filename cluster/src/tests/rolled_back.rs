@@ -4,6 +4,8 @@ use store::engine::Disk as _;
 use store::{LogEntry, MemoryDisk};
 
 use super::harness::{LEVEL_NEWEST, World, settings, until, write};
+use crate::settings::Settings;
+use crate::timers::Timers;
 
 /// Restarts a node that must refuse to start, and returns its reason.
 async fn refusal_after_restart(world: &World<MemoryDisk>, id: u64) -> String {
@@ -103,4 +105,27 @@ async fn peer_restored_from_old_copy_is_fenced_and_stops() {
     assert!(refusal_after_restart(&world, id).await.contains("is lost"));
     let file = world.disk(id).read("FENCED").unwrap().unwrap();
     assert!(file.starts_with(b"rakit fenced 1\nentry "), "{file:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn old_copy_that_forgot_its_own_election_is_fenced_without_a_leader() {
+    let mut world = World::of(3).await;
+    world.agree().await;
+    let id = world.follower().await;
+    let old = world.disk(id).copy();
+    let node = world.node(id);
+    node.transfer(Some(node.settings().node)).await.unwrap();
+    drop(node);
+    world.agree().await;
+    for id in 1..=3 {
+        world.kill(id).await;
+    }
+    // The voter must not begin a later term, which would replace its vote.
+    let timers = Timers { heartbeat_ms: 100, election_min_ms: 600_000, election_max_ms: 700_000 };
+    let voter = world.start(Settings { timers, ..settings(id % 3 + 1) }).await;
+    world.add_disk(id, old);
+    let node = world.start(settings(id)).await;
+    until("it ends", || node.failure().is_some()).await;
+    assert!(node.failure().unwrap().starts_with("the vote of term"), "{:?}", node.failure());
+    assert_eq!(voter.failure(), None);
 }

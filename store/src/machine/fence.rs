@@ -20,7 +20,7 @@ pub const LEADER_LACKS_ENTRY: &str = "was committed, and the new leader lacks it
 /// What a fenced node found.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum FenceKind {
-    /// This node lost entries.
+    /// This node lost entries or a vote.
     LostEntries,
     /// Its leader lost entries, and its log already continues with that leader's.
     FollowedOldCopy,
