@@ -4,9 +4,9 @@ use std::io::Write as _;
 
 use serde_json::Value;
 
-/// Each JSON value at this nesting depth, such as a parameter, a response or a property, is printed on one line.
-/// Spreading these values over indented lines would make the file 50 % larger.
-const LINE_DEPTH: usize = 5;
+/// Each JSON value at this nesting depth, an operation or a schema, is printed on one line. Indenting deeper
+/// would take the file over the project's size limit. `git diff --word-diff-regex='[^,]+'` shows a change.
+const LINE_DEPTH: usize = 3;
 
 fn format(value: &Value, depth: usize) -> String {
     let inner = |value| format(value, depth + 1);

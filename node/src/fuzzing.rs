@@ -13,6 +13,7 @@ use api_contract::loading::register::{Register, regions_shape, stations_shape};
 use futures_util::FutureExt as _;
 use node_client::table_file::TableFile;
 use node_import::feed::{Content, Feed, Layout};
+use node_import::mapping::Mapping;
 use node_import::rejects::Rejects;
 use node_import::{abroad, accounts, codes, register};
 use node_setup::ca::Requests;
@@ -92,10 +93,10 @@ fn account_table(file: &TableFile, rejects: &mut Rejects) {
 }
 
 fn feed(file: &TableFile) {
-    let Ok(layout) = node_demo::contest(true).map(|(_, contest)| Layout::own(&contest)) else {
-        return;
-    };
-    for entry in Feed::open(file, &layout).into_iter().flatten().flatten() {
+    let Ok((_, contest)) = node_demo::contest(true) else { return };
+    let Ok(layout) = Layout::new(&contest, &Mapping::default(), None) else { return };
+    let Ok(feed) = Feed::check(file, &layout) else { return };
+    for entry in feed.entries().flatten() {
         if let Content::Form(_, form) = entry.content {
             assert_eq!(form.votes.len(), 3);
             assert!(form.boxes().all(|(_, count)| count <= api_contract::dto::form::COUNT_MAX), "{form:?}");

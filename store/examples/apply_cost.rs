@@ -46,6 +46,8 @@ fn report(number: u64, options: u32) -> Item {
     let form = Form {
         registered: Some(people(250)),
         turnout: Some(Turnout { dpt: people(total), total: people(total), ..Turnout::default() }),
+        registered_total: None,
+        turnout_total: None,
         ballots: Some(Ballots { received: 255, used: total, returned: 0, unused: 255 - total }),
         disabled: Some(people(0)),
         votes,

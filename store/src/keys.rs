@@ -7,7 +7,9 @@
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use tally::amendment::Subject;
-use tally::ids::{AccountId, AttachmentId, CONTEST_ID_BYTES_MAX, ContestId, NodeId, RequestKey, SessionId};
+use tally::ids::{
+    AccountId, AttachmentId, CONTEST_ID_BYTES_MAX, ContestId, ImportId, NodeId, RequestKey, SessionId,
+};
 use tally::region::{Level, RegionCode, StationCode};
 use tally::row::RowKey;
 
@@ -40,7 +42,7 @@ pub(crate) const ROWS_END: [u8; 1] = [0x80];
 
 /// The key families that the state machine's own Bloom filter covers, in order. When a station's first form is applied,
 /// each of these families gets lookups for keys that do not exist.
-pub(crate) const FILTERED: [u8; 4] = [TALLY, AGGREGATE, REQUEST, NEIGHBOURHOOD];
+pub(crate) const FILTERED: [u8; 5] = [TALLY, AGGREGATE, REQUEST, NEIGHBOURHOOD, SET_ASIDE];
 
 pub(crate) const CONTESTS_FIRST: [u8; 1] = [CONTEST];
 /// Exclusive upper bound of the key range that holds the contests.
@@ -84,6 +86,8 @@ const LOG_NODE: u8 = 0x29;
 const SIGNATURES: u8 = 0x2a;
 /// This key family is used from feature level 9 on.
 const STORAGE: u8 = 0x2b;
+/// This key family is used from feature level 10 on.
+const IMPORT: u8 = 0x2c;
 
 /// The length in bytes of the keys in a key family. `None` for user name keys, whose length varies.
 const fn length(family: u8) -> Option<usize> {
@@ -94,7 +98,7 @@ const fn length(family: u8) -> Option<usize> {
         REGION | LOG_NODE => Some(1 + REGION_CODE),
         STATION | ACCOUNT | REQUEST_QUEUE | EPOCH | NODE => Some(1 + CODE),
         CONTEST | SEAT_PLAN => Some(1 + CONTEST_ID_BYTES_MAX),
-        SESSION => Some(1 + 16),
+        SESSION | IMPORT => Some(1 + 16),
         TALLY | COMPLAINTS | SET_ASIDE => Some(1 + CONTEST_ID_BYTES_MAX + CODE),
         EVENT | COMPLAINT => Some(1 + CONTEST_ID_BYTES_MAX + CODE + 4),
         AGGREGATE | NEIGHBOURHOOD | EARLIER_RESULT => Some(1 + CONTEST_ID_BYTES_MAX + REGION_CODE),
@@ -220,6 +224,7 @@ pub(crate) fn row(key: &RowKey) -> Vec<u8> {
         RowKey::LogNode(level, position) => Key::of(LOG_NODE).with(&[*level]).number(*position),
         RowKey::Signatures => Key::of(SIGNATURES),
         RowKey::Storage => Key::of(STORAGE),
+        RowKey::Import(import, index) => Key::of(IMPORT).with(&import.0).number(*index),
         RowKey::Node(node) => Key::of(NODE).number(node.0),
         RowKey::Complaint(contest, station, number) => {
             Key::of(COMPLAINT).with(contest.bytes()).number(station.number()).with(&number.to_be_bytes())
@@ -304,6 +309,7 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
         LOG_NODE => RowKey::LogNode(u8::from_be_bytes(parts.take()?), parts.number()?),
         SIGNATURES => RowKey::Signatures,
         STORAGE => RowKey::Storage,
+        IMPORT => RowKey::Import(ImportId(parts.take()?), parts.number()?),
         NODE => RowKey::Node(NodeId(parts.number()?)),
         COMPLAINT => RowKey::Complaint(parts.contest()?, parts.station()?, u32::from_be_bytes(parts.take()?)),
         COMPLAINTS => RowKey::Complaints(parts.station()?, parts.contest()?),
@@ -369,6 +375,7 @@ mod tests {
             RowKey::LogNode(1, 300),
             RowKey::Signatures,
             RowKey::Storage,
+            RowKey::Import(ImportId([5; 8]), 70),
         ]
     }
 

@@ -50,8 +50,8 @@ pub use lifecycle::{Pair, check_together, create_on, open_on};
 pub use lifecycle::{check_empty, clear, create, hold, open};
 pub use log::{FSYNC_BOUNDS_US, Fatal, Flusher, Log, LogState, LogStatistics, SEGMENTS_LEVEL};
 pub use machine::{
-    AppliedPosition, BUCKETS, Dirty, HashPoint, IncomingSnapshot, Machine, NewAttachments, StateSums, Sums,
-    SumsPoint, VerifiedSnapshot, View, bucket_name, differing_parts,
+    AppliedPosition, BUCKETS, Dirty, HashPoint, IncomingSnapshot, Machine, NewAttachments, PartyTotalsChecks,
+    StateSums, Sums, SumsPoint, VerifiedSnapshot, View, bucket_name, differing_parts,
 };
 pub use options::{Options, StateMemory, exit_after_disk_failure};
 pub use snapshot::{Manifest, ManifestFile, SnapshotHandle, SnapshotMeta};

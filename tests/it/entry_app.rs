@@ -107,6 +107,12 @@ async fn form_is_stored_exactly_once_despite_phone_outages() {
 
 #[tokio::test]
 #[ignore = "needs a browser and clamd"]
+async fn phone_sends_a_first_report_after_an_undone_import() {
+    play_on(cluster_at(Vec::new(), Some(10)).await, "undo").await;
+}
+
+#[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn phone_marks_rehearsal_forms_and_deletes_them_afterwards() {
     play("rehearsal").await;
 }

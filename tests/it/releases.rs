@@ -125,3 +125,19 @@ async fn each_release_opens_data_compacted_by_the_other() {
         }
     }
 }
+
+#[tokio::test]
+#[ignore = "needs an earlier release"]
+async fn node_without_dry_runs_takes_imports_and_refuses_the_flag() {
+    let mut cluster = Cluster::empty_at(1).await;
+    for node in 0..cluster.nodes().len() {
+        cluster.kill(node).await;
+        cluster.start_as(node, &releases::newest().program());
+        cluster.ready(node).await;
+    }
+    let file = cluster.write("regions.csv", "kode,nama\n33,JATENG\n");
+    let import = ["import", "regions", &file];
+    let refused = cluster.rakit_json(&[&import[..], &["--dry-run"]].concat()).await.expect_code(5);
+    assert!(refused.stderr.contains("0.5.0"), "{refused:?}");
+    assert_eq!(cluster.rakit_json(&import).await.expect_code(0).json()["created"], 1);
+}

@@ -146,6 +146,7 @@ fn calls(description: &Value) -> Vec<(Method, String, Vec<String>)> {
         ("file", "0.csv"),
         ("number", "1"),
         ("id", "1"),
+        ("import", "0123456789abcdef"),
         ("revision", "latest"),
         ("witness", "x"),
         ("path", "0/000"),

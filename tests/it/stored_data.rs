@@ -20,6 +20,8 @@ use uuid::Uuid;
 const MOMENT: [&str; 4] = ["as_of", "index", "next_poll_ms", "version"];
 /// Fields whose values come from the photo files. Backups do not contain those files.
 const PHOTO: [&str; 2] = ["media_type", "size"];
+/// Fields that later releases added to responses.
+const ADDED: [&str; 6] = ["counted", "missing", "forms", "shares", "rule", "notices"];
 
 #[tokio::test]
 async fn data_and_backups_of_every_release_stay_readable() {
@@ -54,7 +56,8 @@ pub(crate) async fn unpack(release: &releases::Release, folder: &Path) -> Value 
 async fn answers_as(node: &Node, http: &reqwest::Client, recorded: &Value, but_for: &[&str]) {
     for (path, before) in recorded["answers"].as_object().unwrap() {
         let answer = client::send(http.get(format!("{}{path}", node.public))).await.unwrap();
-        let now = answer.expect_status(200).json();
+        let mut now = answer.expect_status(200).json();
+        remove_added(&mut now, before);
         assert_eq!(without(now, but_for), without(before.clone(), but_for), "{path}");
     }
     // Releases before 0.3.0 have no transparency log.
@@ -69,6 +72,20 @@ async fn answers_as(node: &Node, http: &reqwest::Client, recorded: &Value, but_f
         assert_eq!(&json!({"size": lines[1], "root": lines[2]}), tree, "{path}");
     }
     rakit(["verify", "results", &node.public]).await.expect_code(0);
+}
+
+/// Removes the fields of [`ADDED`] wherever the recorded response lacks them.
+fn remove_added(now: &mut Value, before: &Value) {
+    match now {
+        Value::Object(fields) => {
+            fields.retain(|name, _| before.get(name).is_some() || !ADDED.contains(&name.as_str()));
+            fields.iter_mut().for_each(|(name, field)| remove_added(field, &before[name]));
+        }
+        Value::Array(items) => {
+            items.iter_mut().enumerate().for_each(|(position, item)| remove_added(item, &before[position]));
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
 }
 
 /// Prepares a node that runs the current build on the unpacked data. The node's CA is in `folder/authority`.

@@ -19,6 +19,7 @@ pub mod files;
 pub mod pictures;
 pub mod process;
 pub mod program;
+pub mod random;
 pub mod regions;
 pub mod releases;
 pub mod sms;

@@ -1,93 +1,95 @@
-//! Seat plans, and seat estimates from the current votes.
+//! Estimates the seats of a council or of the DPD from the current votes, and names the candidates who would hold them.
 
-use api_contract::dto::seats::{MissingSeats, PartySeats, SeatAllocation, SeatQuotient, SeatsPage};
+use api_contract::dto::results::{Progress, ResultsPage};
+use api_contract::dto::seats::{PartySeats, SeatAllocation, SeatQuotient, SeatsPage};
 use tally::contest::{Contest, ContestOption};
 use tally::election::{Constituency, Election};
 use tally::ids::ContestId;
-use tally::region::RegionCode;
-use tally::seats::{ConstituencySeats, Quotient, SeatPlan, allocate};
+use tally::region::{Level, RegionCode};
+use tally::seats::{Quotient, allocate};
 
+use crate::council::{self, Council};
+use crate::holders::{self, DPD, DPD_SEATS};
 use crate::ports::{ReadError, StateView};
+use crate::{elections, electorate};
 
-/// Maximum number of successor links to follow when searching for the contest that replaced an older one.
-const SUCCESSORS_MAX: usize = 16;
-
-/// The seats of one council.
-pub struct Council {
-    /// The stored seat plan. If one contest replaced another, the new contest inherits the seats of the old one.
-    pub plan: SeatPlan,
-    missing: Vec<MissingSeats>,
-}
-
-/// The constituency that replaced `contest`, directly or through a chain of successors. `None` unless that constituency
-/// covers the same regions as `contest`.
-fn successor_constituency(
-    view: &dyn StateView,
-    election: &Election,
-    contest: &Contest,
-) -> Result<Option<ContestId>, ReadError> {
-    let mut next = contest.status.successor;
-    for _ in 0..SUCCESSORS_MAX {
-        let Some(id) = next else { break };
-        if let Some(part) = election.constituency(&id) {
-            return Ok((part.contest.areas() == contest.areas()).then_some(id));
-        }
-        next = view.contest(&id)?.and_then(|contest| contest.status.successor);
+/// The seat estimate of a council, or of the DPD in the nation or a province. `None` if the region elects no such body,
+/// or if the estimate is disabled.
+pub fn read(view: &dyn StateView, id: ContestId, region: RegionCode) -> Result<Option<SeatsPage>, ReadError> {
+    let Some(election) = view.catalog().election(&id) else { return Ok(None) };
+    let Some(page) = crate::results::read(view, crate::standing::Outlet::Seats, election.summary(), region)?
+    else {
+        return Ok(None);
+    };
+    if election.kind().id == DPD {
+        let provinces = whole_provinces(view, election, region)?.into_iter().map(|part| province(view, part));
+        let constituencies: Vec<_> = provinces.collect::<Result<_, _>>()?;
+        return Ok((!constituencies.is_empty()).then(|| SeatsPage { constituencies, ..without_seats(page) }));
     }
-    Ok(None)
+    let council = council::read(view, election, region)?;
+    council.map(|council| of_council(view, election, region, council, page)).transpose()
 }
 
-/// The council of this region. `None` if there is no such council, or its seat estimate is disabled.
-///
-/// Also `None` if the seat plan omits a constituency, with one exception: the plan still lists a closed constituency.
-/// In that case the council is returned, and its `missing` field lists the closed and the omitted constituencies.
-pub fn council(
+/// The region whose seat estimate covers `region`. `None` if there is no such estimate.
+pub fn estimated_region(
     view: &dyn StateView,
     election: &Election,
     region: RegionCode,
-) -> Result<Option<Council>, ReadError> {
-    let parts = election.constituencies_in(region);
-    let inside = parts.iter().all(|part| region.contains(part.contest.region()));
-    if election.kind().council != Some(region.level()) || parts.is_empty() || !inside {
-        return Ok(None);
+) -> Result<Option<RegionCode>, ReadError> {
+    let at = |level| region.ancestry().find(|above| above.level() == level);
+    if election.kind().id == DPD {
+        let region = at(Level::Province).unwrap_or(region);
+        return Ok((!whole_provinces(view, election, region)?.is_empty()).then_some(region));
     }
-    let Some(mut plan) = view.seat_plan(&election.summary().id)? else { return Ok(None) };
-    let lacking = |contest: &Contest, seats| MissingSeats {
-        contest: contest.id.to_string(),
-        name: contest.name.clone(),
-        seats,
-    };
-    let (mut inherited, mut missing) = (Vec::new(), Vec::new());
-    for entry in plan.constituencies.iter().filter(|entry| election.constituency(&entry.contest).is_none()) {
-        let Some(closed) = view.contest(&entry.contest)? else { continue };
-        match successor_constituency(view, election, &closed)? {
-            Some(contest) => inherited.push(ConstituencySeats { contest, seats: entry.seats }),
-            None if region.contains(closed.region()) => missing.push(lacking(&closed, Some(entry.seats))),
-            None => {}
-        }
-    }
-    // A contest may have its own seat count and also inherit one from a closed constituency. Its own count wins,
-    // because the stable sort keeps it first.
-    plan.constituencies.append(&mut inherited);
-    plan.constituencies.sort_by_key(|entry| entry.contest);
-    plan.constituencies.dedup_by_key(|entry| entry.contest);
-    let has_closed = !missing.is_empty();
-    let without_seats = parts.iter().filter(|part| plan.seats_of(part.contest.id).is_none());
-    missing.extend(without_seats.map(|part| lacking(&part.contest, None)));
-    Ok((has_closed || missing.is_empty()).then_some(Council { plan, missing }))
+    let Some(region) = election.kind().council.and_then(at) else { return Ok(None) };
+    Ok(council::read(view, election, region)?.map(|_| region))
 }
 
-/// The seat estimate for a council; `None` if there is no such council or the estimate is disabled.
-pub fn read(view: &dyn StateView, id: ContestId, region: RegionCode) -> Result<Option<SeatsPage>, ReadError> {
-    let Some(election) = view.catalog().election(&id) else { return Ok(None) };
-    let Some(Council { plan, missing }) = council(view, election, region)? else { return Ok(None) };
-    let Some(page) = crate::results::read_sums(view, election.summary(), region)? else { return Ok(None) };
+/// The DPD's contests that count a whole province of `region`.
+fn whole_provinces<'e>(
+    view: &dyn StateView,
+    election: &'e Election,
+    region: RegionCode,
+) -> Result<Vec<&'e Contest>, ReadError> {
+    let mut contests = Vec::new();
+    for part in election.constituencies_in(region) {
+        let electorate = electorate::read(view, &part.contest, Level::Province)?;
+        if electorate.is_some_and(|whole| whole.is_covered && region.contains(whole.region)) {
+            contests.push(&*part.contest);
+        }
+    }
+    Ok(contests)
+}
+
+fn without_seats(page: ResultsPage) -> SeatsPage {
+    SeatsPage {
+        election: page.contest,
+        estimate: true,
+        region: page.region,
+        as_of: page.as_of,
+        progress: page.progress,
+        threshold_basis_points: 0,
+        votes_needed: 0,
+        parties: Vec::new(),
+        constituencies: Vec::new(),
+        missing: Vec::new(),
+    }
+}
+
+fn of_council(
+    view: &dyn StateView,
+    election: &Election,
+    region: RegionCode,
+    Council { plan, missing }: Council,
+    page: ResultsPage,
+) -> Result<SeatsPage, ReadError> {
     let votes: Vec<u64> = page.totals.counted().counts().collect();
     let votes_needed = plan.votes_needed(votes.iter().sum());
     let qualified: Vec<bool> = votes.iter().map(|votes| *votes >= votes_needed).collect();
     let (parts, options) = (election.constituencies_in(region), &election.summary().options);
-    let with_seats = parts.iter().filter(|part| plan.seats_of(part.contest.id).is_some());
-    let constituencies = with_seats.map(|part| allocation(view, part, &plan, options, &qualified));
+    let constituencies = parts.iter().filter_map(|part| {
+        Some(allocation(view, part, plan.seats_of(part.contest.id)?, options, &qualified))
+    });
     let constituencies: Vec<SeatAllocation> = constituencies.collect::<Result<_, _>>()?;
     let mut parties = Vec::new();
     for (position, (party, votes)) in options.iter().zip(votes).enumerate() {
@@ -105,41 +107,66 @@ pub fn read(view: &dyn StateView, id: ContestId, region: RegionCode) -> Result<O
         }
     }
     parties.sort_by_key(|party| party.order);
-    Ok(Some(SeatsPage {
-        election: page.contest,
-        estimate: true,
-        region: page.region,
-        as_of: page.as_of,
-        progress: page.progress,
+    Ok(SeatsPage {
         threshold_basis_points: plan.threshold_basis_points,
         votes_needed,
         parties,
         constituencies,
         missing,
-    }))
+        ..without_seats(page)
+    })
+}
+
+/// A constituency without its winners, and its votes that count, by option.
+fn unallocated(
+    view: &dyn StateView,
+    contest: &Contest,
+    seats: u32,
+) -> Result<(SeatAllocation, Vec<u64>), ReadError> {
+    let sums = view.aggregate(&contest.id, RegionCode::NATION)?;
+    let region = view.region(contest.region())?;
+    let coverage = region.map(|region| elections::coverage(view, contest, &region)).transpose()?;
+    let allocation = SeatAllocation {
+        contest: contest.id.to_string(),
+        name: contest.name.clone(),
+        seats,
+        winners: Vec::new(),
+        runners_up: Vec::new(),
+        progress: Some(Progress::of(&coverage.unwrap_or_default(), sums.as_ref())),
+        holders: Vec::new(),
+    };
+    Ok((allocation, contest.counted_votes(sums.unwrap_or_default().totals.votes)))
+}
+
+fn province(view: &dyn StateView, contest: &Contest) -> Result<SeatAllocation, ReadError> {
+    let (allocation, votes) = unallocated(view, contest, DPD_SEATS)?;
+    Ok(SeatAllocation { holders: vec![holders::of_province(contest, &votes)], ..allocation })
 }
 
 fn allocation(
     view: &dyn StateView,
     constituency: &Constituency,
-    plan: &SeatPlan,
+    seats: u32,
     parties: &[ContestOption],
     qualified: &[bool],
 ) -> Result<SeatAllocation, ReadError> {
-    let contest = &constituency.contest;
-    let sums = view.aggregate(&contest.id, RegionCode::NATION)?.unwrap_or_default();
-    let votes = constituency.by_party(contest.counted_votes(sums.totals.votes)).into_iter().zip(qualified);
+    let (allocation, by_option) = unallocated(view, &constituency.contest, seats)?;
+    let votes = constituency.by_party(by_option.iter().copied()).into_iter().zip(qualified);
     let votes: Vec<u64> = votes.map(|(votes, qualified)| if *qualified { votes } else { 0 }).collect();
-    let seats = plan.seats_of(contest.id).unwrap_or_default();
     let result = allocate(&votes, seats);
+    let list = |first: &Quotient| {
+        let seats = result.winners.iter().map(|winner| u32::from(winner.party == first.party)).sum();
+        let party = (first.party, parties.get(first.party)?.id.as_str());
+        Some(holders::of_party(constituency, &by_option, party, seats))
+    };
+    let holders = result.winners.iter().filter(|winner| winner.divisor == 1).filter_map(list).collect();
     let named = |Quotient { party, votes, divisor }: Quotient| {
         Some(SeatQuotient { party: parties.get(party)?.id.clone(), votes, divisor })
     };
     Ok(SeatAllocation {
-        contest: contest.id.to_string(),
-        name: contest.name.clone(),
-        seats,
         winners: result.winners.into_iter().filter_map(named).collect(),
         runners_up: result.runners_up.into_iter().filter_map(named).collect(),
+        holders,
+        ..allocation
     })
 }

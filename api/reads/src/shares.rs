@@ -1,9 +1,8 @@
-//! A region's turnout and its share of invalid votes. Each ratio uses only the forms that give both the numerator and
-//! the denominator.
+//! A region's [`Shares`]: the number of forms behind each figure, the turnout and the share of invalid votes.
 //!
-//! Invariant: the result depends only on the state view. If all of the region's forms are complete, the ratios come
-//! from the stored sums. Otherwise they are computed from the forms and cached in memory. They are never stored, so
-//! they need no feature level. The first read may take seconds, so call `read` only on a blocking thread.
+//! Invariant: the result depends only on the state view. It is computed from the forms, because the stored sums show
+//! neither a missing part nor a voter list of 0. It is cached in memory and never stored, so it needs no feature level.
+//! The first read may take seconds, so call `read` only on a blocking thread.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -14,30 +13,37 @@ use tally::region::{Level, RegionCode};
 use tally::row::{Row, RowKey};
 use tally::shares::Shares;
 
-use crate::elections;
 use crate::ports::{ReadError, StateView};
 
-/// The turnout and the share of invalid votes of a region, in a contest or election.
-pub fn read(view: &dyn StateView, id: &ContestId, region: RegionCode) -> Result<Shares, ReadError> {
-    let Some(sums) = elections::aggregate(view, id, region)? else { return Ok(Shares::default()) };
-    let Some(election) = view.catalog().election(id).filter(|_| sums.partial > 0) else {
-        return of_region(view, id, region, &sums);
-    };
+/// The shares of a region in a contest or election. `sums` are the region's sums in the same view.
+pub(crate) fn read(
+    view: &dyn StateView,
+    id: &ContestId,
+    region: RegionCode,
+    sums: &Aggregate,
+) -> Result<Shares, ReadError> {
+    let Some(election) = view.catalog().election(id) else { return of_region(view, id, region, sums) };
+    let parts = election.constituencies_in(region);
+    // An amendment can exchange constituencies without a new form, so its index is part of the stamp.
+    let index = parts.iter().map(|part| part.contest.status.index).fold(sums.index, u64::max);
+    let stamp = (index, sums.version);
+    if let Some(shares) = view.share_cache().get(id, region, stamp) {
+        return Ok(shares);
+    }
     let mut shares = Shares::default();
-    for part in election.constituencies_in(region) {
-        shares.add(read(view, &part.contest.id, region)?);
+    for part in parts {
+        if let Some(sums) = view.aggregate(&part.contest.id, region)? {
+            shares.add(of_region(view, &part.contest.id, region, &sums)?);
+        }
+    }
+    if parts.len() > 1 {
+        view.share_cache().put(id, region, (stamp, shares));
     }
     Ok(shares)
 }
 
-fn stored_or_cached(
-    view: &dyn StateView,
-    contest: &ContestId,
-    region: RegionCode,
-    sums: &Aggregate,
-) -> Option<Shares> {
-    Shares::of_whole_forms(sums)
-        .or_else(|| view.share_cache().get(contest, region, (sums.index, sums.version)))
+fn cached(view: &dyn StateView, contest: &ContestId, region: RegionCode, sums: &Aggregate) -> Option<Shares> {
+    view.share_cache().get(contest, region, (sums.index, sums.version))
 }
 
 /// Recursion is bounded by the depth of the region tree.
@@ -47,7 +53,11 @@ fn of_region(
     region: RegionCode,
     sums: &Aggregate,
 ) -> Result<Shares, ReadError> {
-    if let Some(shares) = stored_or_cached(view, contest, region, sums) {
+    if let Some(shares) = cached(view, contest, region, sums) {
+        return Ok(shares);
+    }
+    let turn = (region.level() == Level::Regency).then(|| view.share_cache().turn(region));
+    if let Some(shares) = turn.as_ref().and_then(|_| cached(view, contest, region, sums)) {
         return Ok(shares);
     }
     if region.level() == Level::Village {
@@ -55,7 +65,7 @@ fn of_region(
     }
     let (mut shares, mut villages) = (Shares::default(), Vec::new());
     for (child, sums) in view.aggregates_below(contest, region)? {
-        if child.level() == Level::Village && stored_or_cached(view, contest, child, &sums).is_none() {
+        if child.level() == Level::Village && cached(view, contest, child, &sums).is_none() {
             villages.push((child, sums));
         } else {
             shares.add(of_region(view, contest, child, &sums)?);
@@ -66,8 +76,8 @@ fn of_region(
     Ok(shares)
 }
 
-/// Adds up the forms of some villages of one district. Uses a single scan, because a seek costs more than reading a
-/// village's forms.
+/// Adds up the forms of some villages of one district. Uses a single scan, because a seek costs more than reading
+/// a village's forms.
 fn of_villages(
     view: &dyn StateView,
     contest: &ContestId,

@@ -13,11 +13,14 @@ use tally::contest::Contest;
 use tally::ids::{AttachmentId, hex};
 use tally::region::{RegionCode, StationCode};
 use tally::row::{Row, RowKey};
-use tally::station::{CountKind, Event, Station};
+use tally::station::{CountKind, Event, ImportMark, Station};
 
 use super::regions::path_to;
 use crate::elections;
+use crate::notices::Notices;
 use crate::ports::{ReadError, StateView};
+
+pub use tally::station::{count_kind_of as count_kind, photos_of as photos};
 
 /// Reads the page of a station; `None` when there is no such station.
 pub fn read(view: &dyn StateView, code: StationCode) -> Result<Option<StationPage>, ReadError> {
@@ -49,6 +52,8 @@ pub fn read_tally(
     });
     let without_form = if station.withdrawal.is_some() { "withdrawn" } else { "absent" };
     let ledger = view.ledger()?;
+    let mut notices = Notices::read(view, contest, station.code.village())?;
+    notices.add_station(station);
     Ok(TallyPage {
         station: station.code.to_string(),
         contest: contest.id.to_string(),
@@ -67,12 +72,8 @@ pub fn read_tally(
         demo: api_contract::demo::notice(&ledger),
         count_kind: count_kind(&events).map(|kind| kind.name().to_owned()),
         counted_votes: tally.and_then(|tally| Totals::of_form(&tally.form, contest).counted_votes),
+        notices: if notices.has_amendment() { notices.to_wire() } else { Vec::new() },
     })
-}
-
-/// The kind of the station's last irregular count, such as a recount or a repeated vote.
-pub fn count_kind(events: &[Event]) -> Option<CountKind> {
-    events.iter().fold(None, |mark, event| event.count_kind.mark_after(mark))
 }
 
 /// The stations of a village that had an irregular count, such as a recount. Each station comes with the kind of its
@@ -115,20 +116,15 @@ fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
             reading: event.reading.as_ref().map(|reading| Form::of(reading, contest)),
             differences: event.differences.iter().map(|field| pointer(*field, contest)).collect(),
             level: event.level.map(|level| level.name().to_owned()),
+            import: event.import.as_ref().map(|mark| mark.import().to_string()),
+            undone: false,
         });
-    }
-    entries
-}
-
-/// The most recently attached photos of a form. Photos still apply after a correction. After an irregular count, such
-/// as a recount, the earlier photos do not apply.
-pub fn photos(events: &[Event]) -> &[AttachmentId] {
-    for event in events.iter().rev().filter(|event| event.form.is_some() || !event.attachments.is_empty()) {
-        if !event.attachments.is_empty() || event.count_kind.is_irregular() {
-            return &event.attachments;
+        if let Some(ImportMark::Undo { kept, .. }) = event.import {
+            let since = entries.iter_mut().skip(usize::try_from(kept).unwrap_or(usize::MAX));
+            since.for_each(|entry| entry.undone = entry.import.is_some());
         }
     }
-    &[]
+    entries
 }
 
 fn attachments(photos: &[AttachmentId]) -> Vec<Attachment> {

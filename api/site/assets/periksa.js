@@ -171,6 +171,11 @@ function shownForm() {
     votes, ...named("valid invalid total"), registered: people(), turnout: known({ dpt: people(), dptb: people(), dpk: people(), total: people() }),
     ballots: known(named("received used returned unused")), disabled: people(),
   };
+  // A part that shows only its total has a key of its own.
+  const lone = (row) => row?.male === null && row.female === null;
+  if (lone(form.registered)) Object.assign(form, { registered: null, registered_total: form.registered.total });
+  const { dpt, dptb, dpk, total } = form.turnout ?? {};
+  if (lone(total) && !(dpt || dptb || dpk)) Object.assign(form, { turnout: null, turnout_total: total.total });
   return { form, votes: options.split(" ").map((option, at) => [Number(positions.split(" ")[at]), votes[option]]) };
 }
 
@@ -181,12 +186,14 @@ async function totals(text, entry, now) {
   const [reported, held, valid, invalid, total, registered, turnout, ...counted] = levels.at(-1);
   const adds = (found, number) => (found ?? 0) === (held ? 0 : (number ?? 0));
   need(reported === 1 && held === Number(entry.state === HELD) && adds(valid, form.valid) && adds(invalid, form.invalid) && adds(total, form.total));
-  need(adds(registered, form.registered?.total) && adds(turnout, form.turnout?.total.total));
+  need(adds(registered, form.registered?.total ?? form.registered_total) && adds(turnout, form.turnout?.total.total ?? form.turnout_total));
   need(votes.every(([position, number]) => adds(counted[position], number)));
   const steps = document.querySelectorAll("#rantai > li");
   need(steps.length === levels.length);
   steps.forEach((step, depth) => {
-    const expected = [0, 2, ...votes.map(([position]) => 7 + position)].map((at) => levels[depth][at] ?? 0);
+    const [received, onHold] = levels[depth];
+    const options = levels[depth].slice(7);
+    const expected = [received - onHold, options.reduce((sum, count) => sum + count, 0), ...votes.map(([position]) => options[position] ?? 0)];
     const shown = numbersIn(step.querySelectorAll("dd"));
     need(shown.length >= 2 && shown.every((number, at) => number === expected[at]));
   });

@@ -10,3 +10,4 @@ pub mod publisher;
 pub mod search;
 pub mod trend;
 pub mod web;
+mod wrap;

@@ -66,7 +66,9 @@ fn rule_bits() -> impl Iterator<Item = (RuleId, u32)> {
 }
 
 fn write_form(writer: &mut Writer, form: &Form) {
-    let Form { registered, turnout, ballots, disabled, votes, valid, invalid, total } = form;
+    // The entry app sends no lone totals, so the format has no place for them.
+    let form = &Form { registered_total: None, turnout_total: None, ..form.clone() };
+    let Form { registered, turnout, ballots, disabled, votes, valid, invalid, total, .. } = form;
     let parts = [registered.is_some(), turnout.is_some(), ballots.is_some(), disabled.is_some()];
     for known in parts.into_iter().chain([valid, invalid, total].map(Option::is_some)) {
         writer.flag(known);
@@ -109,6 +111,8 @@ fn read_form(reader: &mut Reader) -> Option<Form> {
             dpk: people(reader),
             total: people(reader),
         }),
+        registered_total: None,
+        turnout_total: None,
         ballots: ballots.then(|| Ballots {
             received: count(reader),
             used: count(reader),

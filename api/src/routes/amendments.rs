@@ -24,10 +24,10 @@ const MOVES_MAX: u32 = 10;
 
 /// Refuses a request that moves one station more than `moves_max` times. Each move copies the station's history and
 /// makes it longer, so the work of a chain of moves grows with the square of its length.
-fn check_moves(amendments: &[Amendment], moves_max: u32) -> Result<(), Problem> {
+fn check_moves(amendments: &[(Amendment, String)], moves_max: u32) -> Result<(), Problem> {
     // For each new code: the longest chain of moves that ends there. Any move may be refused, so no chain is forgotten.
     let mut chains = BTreeMap::new();
-    for (position, amendment) in amendments.iter().enumerate() {
+    for (position, (amendment, _)) in amendments.iter().enumerate() {
         let Amendment::MoveStation { station, to } = amendment else { continue };
         let moves = chains.get(station).unwrap_or(&0) + 1;
         if moves > moves_max {
@@ -46,17 +46,17 @@ pub(super) async fn amend(
     request: Request,
 ) -> Result<Response, Problem> {
     let (parts, key, value) = read_request(request).await?;
-    let (reason, amendments) = amendments::AmendmentsBody::parse(&value)?;
+    let amendments = amendments::AmendmentsBody::parse(&value)?;
     allowed(&caller)?;
     // Check the feature level here, before proposing. A leader on an earlier release could not decode the command, so
     // it could not report that the feature level is too low.
     let level = state.linearizable().await?.ledger()?.level;
-    if amendments.iter().any(|amendment| level < amendment.level_required()) {
+    if amendments.iter().any(|(amendment, _)| level < amendment.level_required()) {
         return Err(Problem::of_refusal(&Refusal::LevelTooLow { level }));
     }
     check_moves(&amendments, if level < BUDGET_LEVEL { 1 } else { MOVES_MAX })?;
-    let part = |(offset, amendment)| Part {
-        command: Command::Amend { amendment, reason: reason.clone() },
+    let part = |(offset, (amendment, reason))| Part {
+        command: Command::Amend { amendment, reason },
         list: "amendments",
         offset,
     };

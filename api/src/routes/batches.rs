@@ -30,7 +30,7 @@ use tally::station::Submission;
 use super::precheck::{self, Precondition};
 use super::reading::contest_named;
 use super::tallies::{self, Target};
-use super::{HandlerState, RequestId, json};
+use super::{HandlerState, RequestId, imports, json};
 use crate::auth::Caller;
 
 /// A validated item, with the context needed to build its result.
@@ -58,6 +58,7 @@ pub(super) async fn submit(
     let (parts, body) = request.into_parts();
     let bytes_max = bytes_max(state, caller, &parts).await?;
     let bytes = precheck::bytes(&parts, body, bytes_max).await?;
+    let principal = imports::principal(state, caller, &parts.headers).await?;
     let key =
         parts.headers.contains_key("idempotency-key").then(|| precheck::key(&parts.headers)).transpose();
     let plain = key.is_ok().then(|| validate_plain(state, caller, &bytes));
@@ -72,7 +73,7 @@ pub(super) async fn submit(
         validated.into_iter().map(|ready| limit_write_rate(state, caller, ready?, address)).collect();
     let items = validated.iter().flatten().map(|ready| ready.item.clone()).collect::<Vec<_>>();
     let proposed = items.len();
-    let outcomes = if items.is_empty() { Vec::new() } else { state.submit(caller.principal(), items).await };
+    let outcomes = if items.is_empty() { Vec::new() } else { state.submit(principal, items).await };
     if proposed == keys.len()
         && let Some(error) = nothing_known(&outcomes)
     {
@@ -112,7 +113,11 @@ pub(super) async fn submit(
 
 /// The size limit of this caller's batch. A role that may not report gets 403 before a large body is read. A small
 /// batch is read, because clients expect a refusal for each of its items.
-async fn bytes_max(state: &HandlerState, caller: &Caller, parts: &Parts) -> Result<usize, Problem> {
+pub(super) async fn bytes_max(
+    state: &HandlerState,
+    caller: &Caller,
+    parts: &Parts,
+) -> Result<usize, Problem> {
     let Err(problem) = precheck::role(state, caller, Role::reports).await else { return Ok(BULK_BYTES_MAX) };
     let announced = parts.headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse().ok());
     if announced.is_none_or(|length: usize| length <= JSON_BYTES_MAX) {

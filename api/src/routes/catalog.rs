@@ -120,7 +120,8 @@ pub(super) async fn list(
     let view = state.view(params.read_options()?).await?;
     let catalog = view.catalog();
     let mut matches = catalog.contests_in(region_of(&*view, &place)?).into_iter().filter(|contest| {
-        after.is_none_or(|after| contest.id > after) && kind.is_none_or(|kind| contest.kind == kind)
+        after.is_none_or(|after| contest.id > after)
+            && kind.is_none_or(|kind| contest.kind.eq_ignore_ascii_case(kind))
     });
     let contests: Vec<CatalogEntry> =
         matches.by_ref().take(limit).map(|contest| CatalogEntry::of(catalog, contest)).collect();

@@ -9,8 +9,8 @@ use axum::routing::{MethodFilter, MethodRouter, on};
 
 use super::{
     HandlerState, accounts, amendments, attachments, audit, backup, batches, catalog, complaints,
-    diagnostics, events, exports, feed, forms, health, joining, log, master, members, own, own_credentials,
-    reading, requests, search, session, sms, steps, tallies, upkeep, witnesses,
+    diagnostics, dry_runs, events, exports, feed, forms, health, imports, joining, log, master, members, own,
+    own_credentials, reading, requests, search, session, sms, steps, tallies, upkeep, witnesses,
 };
 
 type Handler = MethodRouter<HandlerState>;
@@ -99,6 +99,8 @@ fn officer(call: OfficerCall, method: MethodFilter, listener: Listener) -> Handl
         Call::ReviewTally => on(method, steps::review),
         Call::UploadAttachment => on(method, attachments::upload),
         Call::GetRequest => on(method, requests::find),
+        Call::ListImportedForms => on(method, imports::list),
+        Call::UndoImport => on(method, imports::undo),
         Call::FileComplaint => on(method, complaints::submit),
         Call::ListOpenComplaints => on(method, complaints::waiting),
         Call::AnswerComplaint => on(method, complaints::answer),
@@ -122,6 +124,7 @@ fn officer(call: OfficerCall, method: MethodFilter, listener: Listener) -> Handl
         Call::DefineSeats => on(method, master::seats_by_account),
         Call::DefineEarlierResults => on(method, master::earlier_by_account),
         Call::AmendMasterData => on(method, amendments::amend),
+        Call::DryRun => on(method, dry_runs::run),
         Call::ReloadPages => on(method, upkeep::reload_pages),
         Call::GetRescan if at_ops => on(method, attachments::progress),
         Call::GetRescan => on(method, upkeep::rescan_progress),

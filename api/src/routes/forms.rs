@@ -14,9 +14,8 @@ use axum::response::Response;
 use tally::aggregate::Aggregate;
 use tally::ids::{AccountId, ContestId};
 use tally::region::StationCode;
-use tally::row::{Row, RowKey};
 use tally::rules::RuleId;
-use tally::station::{EventKind, Station, Tally, TallyState};
+use tally::station::{EventKind, ImportMark, Station, Tally, TallyState};
 
 use super::params::Params;
 use super::reading::contest_or_election;
@@ -141,11 +140,18 @@ fn has_read(
     tally: &Tally,
     account: AccountId,
 ) -> Result<bool, ReadError> {
-    for number in (2..=tally.events).rev().take(EVENTS_MAX) {
-        let Some(Row::Event(event)) = view.row(&RowKey::Event(contest, station, number))? else { break };
-        if event.revision != tally.revision {
-            break;
+    let mut number = tally.events;
+    let mut revision = tally.revision;
+    for _ in 0..EVENTS_MAX {
+        // The first event is a report, so most forms need no read.
+        let event = if number > 1 { view.event(&contest, station, number)? } else { None };
+        let Some(event) = event.filter(|event| event.revision == revision) else { break };
+        if let Some(ImportMark::Undo { kept, .. }) = event.import {
+            number = kept;
+            revision = view.event(&contest, station, kept)?.map_or(0, |event| event.revision);
+            continue;
         }
+        number -= 1;
         if event.account == account && matches!(event.kind, EventKind::Review | EventKind::Correction) {
             return Ok(true);
         }

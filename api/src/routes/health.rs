@@ -104,6 +104,7 @@ fn expose_conditions(found: &[Condition], figures: &mut Exposition) {
 pub(super) async fn metrics(State(state): State<HandlerState>) -> Response {
     let mut figures = Exposition::default();
     state.api.0.meters.expose(&state.api.0.publisher, &mut figures);
+    state.api.0.trends.expose(&mut figures);
     state.api.0.sms.reports.expose(state.ports().queries.now(), &mut figures);
     expose_conditions(&conditions::of(&state.ports().operations.status()), &mut figures);
     state.ports().operations.metrics(&mut figures);

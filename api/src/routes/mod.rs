@@ -20,6 +20,8 @@ mod credentials;
 mod diagnostics;
 mod dispatch;
 mod downloads;
+mod dry_run_state;
+mod dry_runs;
 mod durations;
 mod envelope;
 mod events;
@@ -27,6 +29,7 @@ mod exports;
 mod feed;
 mod forms;
 mod health;
+mod imports;
 mod joining;
 mod lapor;
 mod log;
@@ -78,11 +81,12 @@ use api_site::export::region::Exports;
 use api_site::publisher::Publisher;
 use api_site::search::Search;
 use api_site::trend::Trends;
+use dry_run_state::{DRY_RUNS_MAX, DryRunState};
 use meters::Meters;
 use responses::{json, listed, page, replayed};
 use tally::account::Account;
 use tally::audit::RejectionKind;
-use tally::command::{Item, Principal};
+use tally::command::{Header, Item, Principal};
 use tally::ids::RequestKey;
 use tally::outcome::Answer;
 use tokio::sync::{Semaphore, watch};
@@ -131,6 +135,7 @@ struct ApiState {
     sightings: Sightings,
     sms: sms::SmsState,
     touches: Arc<Semaphore>,
+    dry_runs: Arc<Semaphore>,
     meters: Meters,
     slow: slow::SlowRequests,
     invitations: Invitations,
@@ -146,6 +151,8 @@ struct ApiState {
     publisher: Arc<Publisher>,
     search: Arc<Search>,
     walks: BlockingPool,
+    /// The turns of uncached reads of results. The listeners' limits on open requests bound its queue.
+    result_readers: Arc<Semaphore>,
     proofs: BlockingPool,
     events: SlotPool,
     reads_by_address: AddressCounters,
@@ -186,6 +193,7 @@ impl Api {
             sightings: Sightings::default(),
             sms: sms::SmsState::new(sms_numbers),
             touches: Arc::new(Semaphore::new(TOUCHES_MAX)),
+            dry_runs: Arc::new(Semaphore::new(DRY_RUNS_MAX)),
             meters: Meters::default(),
             slow: slow::SlowRequests::default(),
             invitations: Invitations::default(),
@@ -201,6 +209,7 @@ impl Api {
             publisher,
             search: Arc::default(),
             walks: BlockingPool::new(SlotPool::new(WALKS_MAX, WALKS_PER_ADDRESS_MAX), WALKERS_MAX),
+            result_readers: Arc::new(Semaphore::new(reading::RESULT_READERS_MAX)),
             proofs: BlockingPool::new(SlotPool::new(PROOFS_MAX, PROOFS_PER_ADDRESS_MAX), PROVERS_MAX),
             events: SlotPool::new(EVENTS_MAX, EVENTS_PER_ADDRESS_MAX),
             reads_by_address: AddressCounters::default(),
@@ -232,11 +241,13 @@ impl Api {
 struct HandlerState {
     api: Api,
     listener: Listener,
+    /// If set, [`Self::view`] and [`Self::submit`] use its sandbox instead of the cluster.
+    dry_run: Option<Arc<DryRunState>>,
 }
 
 impl HandlerState {
     fn new(api: &Api, listener: Listener) -> Self {
-        Self { api: api.clone(), listener }
+        Self { api: api.clone(), listener, dry_run: None }
     }
 
     fn ports(&self) -> &Ports {
@@ -254,6 +265,9 @@ impl HandlerState {
     /// A view that is as fresh as `options` requires. A local read without `min_index` returns at once. Any other read
     /// takes one of a limited number of slots.
     async fn view(&self, options: ReadOptions) -> Result<Arc<dyn StateView>, Problem> {
+        if let Some(dry_run) = &self.dry_run {
+            return Ok(dry_run.view());
+        }
         let queries = &self.ports().queries;
         if options.consistency == Consistency::Local && options.min_index.is_none() {
             return Ok(queries.local()?);
@@ -288,7 +302,7 @@ impl HandlerState {
     }
 
     /// Refuses a write that exceeds the account's rate limit (R30), and records the refusal in the audit log. A retry
-    /// of a stored request is allowed, so that its outcome is replayed.
+    /// of a stored request is allowed, so that its outcome is replayed. A dry run is no write.
     fn limit_write_rate(
         &self,
         account: &Account,
@@ -296,6 +310,9 @@ impl HandlerState {
         key: RequestKey,
         from: IpAddr,
     ) -> Result<(), Problem> {
+        if self.dry_run.is_some() {
+            return Ok(());
+        }
         let Some(wait_s) = self.api.0.write_rate.wait_s(account, correction, self.ports().queries.now())
         else {
             return Ok(());
@@ -316,6 +333,11 @@ impl HandlerState {
 
     /// Proposes items. Returns one result per item, in order, even if the backend returns too few or too many.
     async fn submit(&self, principal: Principal, items: Vec<Item>) -> Vec<Result<Answer, SubmitError>> {
+        if let Some(dry_run) = &self.dry_run {
+            let queries = &self.ports().queries;
+            let header = Header { principal, node: queries.freshness().node, proposed_at: queries.now() };
+            return Box::pin(Arc::clone(dry_run).decide(header, items)).await;
+        }
         let count = items.len();
         let deadline = Duration::from_millis(SUBMIT_MS_MAX);
         let outcomes = tokio::time::timeout(deadline, self.ports().commands.submit(principal, items)).await;

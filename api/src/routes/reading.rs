@@ -6,6 +6,7 @@ use api_contract::dto::status::Status;
 use api_contract::error::{Code, Problem};
 use api_reads::elections;
 use api_reads::ports::StateView;
+use api_reads::standing::Outlet;
 use api_site::page::{Kind, Page};
 use axum::body::Body;
 use axum::extract::{Path, Request, State};
@@ -17,6 +18,9 @@ use tally::station::Station;
 
 use super::params::Params;
 use super::{HandlerState, ViewStamp, attachments, page};
+
+/// Maximum uncached reads of results that run at once. After a start, each may scan forms on a blocking thread.
+pub(super) const RESULT_READERS_MAX: usize = 8;
 
 fn not_found() -> Problem {
     Problem::new(Code::NotFound)
@@ -68,9 +72,15 @@ pub(super) async fn results(
     let code = RegionCode::parse(&region).ok_or_else(not_found)?;
     let view = state.view(options).await?;
     let contest = contest_or_election(view.as_ref(), &contest)?;
-    let mut read = api_reads::results::read(view.as_ref(), &contest, code)?.ok_or_else(not_found)?;
+    let stamp = ViewStamp::of(view.as_ref());
+    let turn = Arc::clone(&state.api.0.result_readers).acquire_owned().await;
+    let read = tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        api_reads::results::read(&*view, Outlet::Results, &contest, code)
+    });
+    let mut read = read.await.map_err(|_| Problem::new(Code::Internal))??.ok_or_else(not_found)?;
     read.next_poll_ms = state.api.0.publisher.next_poll_ms();
-    page(ViewStamp::of(view.as_ref()), &read)
+    page(stamp, &read)
 }
 
 pub(super) async fn station(

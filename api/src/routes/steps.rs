@@ -9,13 +9,13 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use tally::account::Role;
-use tally::command::{Command, FormStep, Item, RequestIdentity};
+use tally::command::{Command, FormStep, Item, Principal, RequestIdentity};
 use tally::outcome::Outcome;
 
 use super::precheck::{self, Precondition};
 use super::reading::contest_named;
 use super::tallies::{FormWrite, read_request, target, unconditional};
-use super::{HandlerState, json, replayed};
+use super::{HandlerState, imports, json, replayed};
 use crate::auth::Caller;
 
 pub(super) async fn hold(
@@ -25,7 +25,7 @@ pub(super) async fn hold(
     request: Request,
 ) -> Result<Response, Problem> {
     let form_step = |revision, step: StepRequest| FormStep::Hold { revision, reason: step.reason };
-    certifier_step(state, caller, named, request, form_step).await
+    certifier_step(state, &caller, caller.principal(), named, request, form_step).await
 }
 
 pub(super) async fn release(
@@ -35,7 +35,8 @@ pub(super) async fn release(
     request: Request,
 ) -> Result<Response, Problem> {
     let form_step = |revision, step: StepRequest| FormStep::Release { revision, reason: step.reason };
-    certifier_step(state, caller, named, request, form_step).await
+    let principal = imports::principal(&state, &caller, request.headers()).await?;
+    certifier_step(state, &caller, principal, named, request, form_step).await
 }
 
 pub(super) async fn approve(
@@ -45,7 +46,7 @@ pub(super) async fn approve(
     request: Request,
 ) -> Result<Response, Problem> {
     let form_step = |revision, step: StepRequest| FormStep::Approve { revision, reason: step.reason };
-    certifier_step(state, caller, named, request, form_step).await
+    certifier_step(state, &caller, caller.principal(), named, request, form_step).await
 }
 
 pub(super) async fn certify(
@@ -56,18 +57,19 @@ pub(super) async fn certify(
 ) -> Result<Response, Problem> {
     let form_step =
         |revision, step: StepRequest| FormStep::Certify { revision, level: step.level, reason: step.reason };
-    certifier_step(state, caller, named, request, form_step).await
+    certifier_step(state, &caller, caller.principal(), named, request, form_step).await
 }
 
 /// Runs a step that needs a certifying role: a hold, release, approval or certification.
 async fn certifier_step(
     state: HandlerState,
-    caller: Caller,
+    caller: &Caller,
+    principal: Principal,
     (contest, station): (String, String),
     request: Request,
     form_step: impl FnOnce(u32, StepRequest) -> FormStep,
 ) -> Result<Response, Problem> {
-    let write = read_request(&state, &caller, Role::certifies, request).await?;
+    let write = read_request(&state, caller, Role::certifies, request).await?;
     let step = steps::StepBody::parse(&write.body)?;
     conditional_on_revision(&write)?;
     let check = |view: &dyn api_reads::ports::StateView| {
@@ -75,10 +77,10 @@ async fn certifier_step(
     };
     let target = precheck::check_state(&state, check).await?;
     let Some(Precondition::Revision(revision)) = write.precondition else {
-        return Err(unconditional(&state, &caller, write.key).await);
+        return Err(unconditional(&state, caller, write.key).await);
     };
     let command = form_step(revision, step).on(target.contest.id, target.station.code);
-    let (outcome, replay) = submit(&state, &caller, &write, command).await?;
+    let (outcome, replay) = submit(&state, principal, &write, command).await?;
     let moved = outcome::moved(&outcome).map_err(|problem| Problem { replay, ..problem })?;
     Ok(replayed(json(StatusCode::OK, &moved)?, replay))
 }
@@ -103,7 +105,7 @@ pub(super) async fn review(
     };
     let (contest, station) = (target.contest.id, target.station.code);
     let command = FormStep::Review { revision, form: form.clone() }.on(contest, station);
-    let (outcome, replay) = submit(&state, &caller, &write, command).await?;
+    let (outcome, replay) = submit(&state, caller.principal(), &write, command).await?;
     let subject = Subject { form: &form, contest: &target.contest, station: &target.station };
     let reviewed = steps::reviewed(&outcome, subject).map_err(|problem| Problem { replay, ..problem })?;
     Ok(replayed(json(StatusCode::OK, &reviewed)?, replay))
@@ -127,7 +129,7 @@ pub(super) async fn photos(
     };
     let (contest, station) = (target.contest.id, target.station.code);
     let command = FormStep::Attach { revision, attachments, holders: Vec::new() }.on(contest, station);
-    let (outcome, replay) = submit(&state, &caller, &write, command).await?;
+    let (outcome, replay) = submit(&state, caller.principal(), &write, command).await?;
     let moved = outcome::moved(&outcome).map_err(|problem| Problem { replay, ..problem })?;
     Ok(replayed(json(StatusCode::OK, &moved)?, replay))
 }
@@ -141,11 +143,11 @@ fn conditional_on_revision(write: &FormWrite) -> Result<(), Problem> {
 
 async fn submit(
     state: &HandlerState,
-    caller: &Caller,
+    principal: Principal,
     write: &FormWrite,
     command: Command,
 ) -> Result<(Outcome, bool), Problem> {
     let request = Some(RequestIdentity { key: write.key, fingerprint: write.fingerprint });
-    let answer = state.submit_one(caller.principal(), Item { request, command }).await?;
+    let answer = state.submit_one(principal, Item { request, command }).await?;
     Ok((answer.outcome, answer.replay))
 }

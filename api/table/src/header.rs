@@ -33,11 +33,16 @@ pub struct Column {
     pub required: bool,
     /// The name that one particular file uses for this column. If set, it is used instead of `names`.
     pub mapped: Option<String>,
+    /// Whether the column holds counts. A line of sums must add up in these columns.
+    pub counts: bool,
+    /// Whether a similar name is another column. Otherwise it is refused as a misspelling.
+    pub exact: bool,
 }
 
 impl Column {
     pub fn required(names: &[&str]) -> Self {
-        Self { names: names.iter().map(|name| (*name).to_owned()).collect(), required: true, mapped: None }
+        let names = names.iter().map(|name| (*name).to_owned()).collect();
+        Self { names, required: true, mapped: None, counts: false, exact: false }
     }
 
     pub fn optional(names: &[&str]) -> Self {
@@ -57,7 +62,7 @@ impl Column {
 #[derive(Clone, Debug)]
 pub struct Shape {
     pub columns: Vec<Column>,
-    /// Whether row keys are numbers. If so, a row whose key starts with a word like `Jumlah` (total) is a row of sums.
+    /// Whether row keys are numbers. If so, a line without such a key is a title, a header or a sum.
     pub skips_sums: bool,
 }
 
@@ -168,12 +173,27 @@ impl Header {
         self.names.get(column.position(self)?).map(String::as_str)
     }
 
+    /// The name to advise for a column that the file lacks. It has the style of a similar column that the file has.
+    pub fn advised_name<'c>(&self, missing: &'c Column) -> &'c str {
+        let style = |(column, position): (&Column, &Option<usize>)| {
+            let spelling = normalised(self.names.get((*position)?)?);
+            let is_similar = missing.counts && column.counts && column.required == missing.required;
+            column.names.iter().position(|name| is_similar && normalised(name) == spelling)
+        };
+        let style = self.shape.columns.iter().zip(&self.positions).find_map(style);
+        let styled = style.and_then(|style| missing.names.get(style));
+        missing.mapped.as_ref().or(styled).map_or(missing.name(), String::as_str)
+    }
+
+    /// The file's columns that the `Shape` does not use, each with its position. A name may be empty.
+    pub fn unused_columns(&self) -> impl Iterator<Item = (usize, &str)> {
+        let names = self.names.iter().map(String::as_str).enumerate().skip(self.reject_cells);
+        names.filter(|(position, _)| !self.positions.contains(&Some(*position)))
+    }
+
     /// The names of the file's columns that the `Shape` does not use.
     pub fn unused(&self) -> impl Iterator<Item = &str> {
-        let names = self.names.iter().enumerate().skip(self.reject_cells);
-        let unused =
-            names.filter(|(position, name)| !name.is_empty() && !self.positions.contains(&Some(*position)));
-        unused.map(|(_, name)| name.as_str())
+        self.unused_columns().map(|(_, name)| name).filter(|name| !name.is_empty())
     }
 
     pub fn fault(&self, name: &str, cause: &crate::Cause) -> Fault {
@@ -203,9 +223,8 @@ impl Header {
             };
             // Refuse a name that resembles a missing optional column. Otherwise the misspelled column is silently
             // ignored.
-            if let Some(known) =
-                self.missing().filter(|column| !column.required).flat_map(|column| &column.names).find(near)
-            {
+            let optional = self.missing().filter(|column| !column.required && !column.exact);
+            if let Some(known) = optional.flat_map(|column| &column.names).find(near) {
                 return Err(self.fault(
                     name,
                     &cause!(
@@ -224,11 +243,8 @@ impl Header {
                 "is not a table; save it as CSV, .xlsx or .ods"
             )));
         }
-        let missing = listed(
-            self.missing()
-                .filter(|column| column.required)
-                .map(|column| column.mapped.as_deref().unwrap_or(column.name())),
-        );
+        let missing =
+            listed(self.missing().filter(|column| column.required).map(|column| self.advised_name(column)));
         let found = listed(self.names.iter().take(self.width).map(String::as_str));
         Err(Fault::of_line(
             self.line,

@@ -20,6 +20,9 @@ const COLUMNS_MAX: usize = 16_384;
 /// A JSON file may have these keys outside its list. Their values describe where the list came from.
 const FACTS: [&str; 2] = ["contest", "as_of"];
 const FACTS_MAX: usize = 32;
+/// Keys of an export that fill the column of another key, in entries that lack the other key.
+const ALIASES: [(&str, &str); 2] =
+    [("form.registered_total", "form.registered.total"), ("form.turnout_total", "form.turnout.total.total")];
 /// Maximum length in bytes of a nested object's dotted name. An object with a longer name is not flattened and stays in
 /// one cell, because flattening copies the name once for each key.
 const NAME_BYTES_MAX: usize = 256;
@@ -128,6 +131,15 @@ fn flatten(name: String, value: Value, cells: &mut Cells) {
     }
 }
 
+fn resolve_aliases(cells: &mut Cells) {
+    for (alias, column) in ALIASES {
+        let position = |wanted: &str| cells.iter().position(|(name, _)| name == wanted);
+        if let Some(position) = position(alias).filter(|_| position(column).is_none()) {
+            column.clone_into(&mut cells[position].0);
+        }
+    }
+}
+
 struct Entries<'l, F> {
     visit: F,
     limit: &'l EntryLimit,
@@ -173,6 +185,7 @@ impl<'de, F: FnMut(Cells) -> io::Result<()>> Visitor<'de> for &mut Entries<'_, F
         while let Some(entry) = list.next_element()? {
             let mut cells = Vec::new();
             flatten(String::new(), Value::Object(entry), &mut cells);
+            resolve_aliases(&mut cells);
             self.limit.reset();
             (self.visit)(cells).map_err(A::Error::custom)?;
         }

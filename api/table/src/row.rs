@@ -1,129 +1,12 @@
-//! The rows below a header, and their cells as counts, codes and names.
+//! One line of a table, and its cells as counts, codes and names.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::header::Spellings;
-use crate::records::{Record, Records};
-use crate::{Cause, ColumnKey, Fault, Header, Input, REJECT_COLUMNS, Shape, cause, cell, normalised};
+use csv::StringRecord;
 
-/// Maximum number of lines in a file. The limit exists because callers keep some data in memory for each row. The
-/// largest real table has 1.6 million lines.
-const LINE_MAX: u64 = 20_000_000;
-
-/// An iterator over the rows that hold data. It ends after it yields an `Err`. A row that fails [`Row::check`] does not
-/// end it.
-pub struct Table {
-    header: Arc<Header>,
-    records: Option<Records>,
-    spellings: Spellings,
-    /// Normalised column names, used to detect a second header line in the file.
-    names: BTreeSet<String>,
-}
-
-impl Table {
-    /// Finds and checks the header.
-    pub fn open(input: &Input, shape: &Shape) -> Result<Self, Fault> {
-        let header = Header::find(input, shape)?;
-        header.check()?;
-        let mut records = Records::new(input, header.separator);
-        let (spellings, mut first_key) = (Spellings::of(shape), None);
-        while let Some(record) = records.next()?.filter(|record| record.line < header.line) {
-            // Refuse data rows above the header. They may belong to an earlier table in the same file, and must not be
-            // skipped as title lines.
-            let has_key = first_key.and_then(|key| record.cells.get(key)).is_some_and(is_number);
-            if has_key || is_row_of_counts(&record) {
-                let line = header.line;
-                return Err(Fault::of_line(
-                    record.line,
-                    cause!(
-                        "data di atas judul kolom di baris {line}; muat tiap tabel dari berkasnya sendiri",
-                        "data above the header in line {line}; load each table from a file of its own"
-                    ),
-                ));
-            }
-            let positions = spellings.positions(&record.cells);
-            if shape
-                .columns
-                .iter()
-                .zip(&positions)
-                .all(|(column, position)| !column.required || position.is_some())
-            {
-                first_key = positions.first().copied().flatten();
-            }
-        }
-        records.width = header.width;
-        let names = spellings.known_names(&header);
-        Ok(Self { header: Arc::new(header), records: Some(records), spellings, names })
-    }
-
-    /// Whether a row is a header. A row is a header if most of its cells are column names. If the table's keys are
-    /// numeric, it is enough that the row contains the key column's name.
-    fn is_header(&self, row: &Row) -> bool {
-        if is_number(row.cell(0)) {
-            return false;
-        }
-        let cells = row.record.cells.iter().map(normalised).filter(|cell| !cell.is_empty());
-        let (names, others): (Vec<_>, Vec<_>) = cells.partition(|cell| self.names.contains(cell));
-        let names_key = || self.spellings.positions(&row.record.cells).first().is_some_and(Option::is_some);
-        names.len() > others.len().max(1) || self.header.shape.skips_sums && !names.is_empty() && names_key()
-    }
-
-    pub fn header(&self) -> &Header {
-        &self.header
-    }
-}
-
-impl Iterator for Table {
-    type Item = Result<Row, Fault>;
-
-    fn next(&mut self) -> Option<Self::Item> {
-        let fault = loop {
-            let row = match self.records.as_mut()?.next() {
-                Ok(record) => Row { header: Arc::clone(&self.header), record: record? },
-                Err(fault) => break fault,
-            };
-            if row.line() > LINE_MAX {
-                break Fault::of_file(cause!(
-                    "lebih dari 20 juta baris; bagi menjadi beberapa berkas",
-                    "has more than 20 million lines; split it into several files"
-                ));
-            }
-            if !row.record.open_quote && self.is_header(&row) {
-                if self.spellings.positions(&row.record.cells) != self.header.positions {
-                    break other_header(row.line(), self.header.line);
-                }
-            } else if row.holds_data() {
-                return Some(Ok(row));
-            }
-        };
-        self.records = None;
-        Some(Err(fault))
-    }
-}
-
-fn is_number(text: &str) -> bool {
-    let text = cell::trimmed(text);
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
-}
-
-/// Whether a line contains a station code and at least two more numbers, whichever separator it uses.
-fn is_row_of_counts(record: &Record) -> bool {
-    let cells = record.cells.iter().flat_map(|cell| cell.split([',', ';', '\t', '|']));
-    let numbers: Vec<&str> = cells.filter(|cell| is_number(cell)).collect();
-    numbers.len() > 2 && numbers.iter().any(|number| number.bytes().filter(u8::is_ascii_digit).count() == 13)
-}
-
-fn other_header(line: u64, first: u64) -> Fault {
-    Fault::of_line(
-        line,
-        cause!(
-            "judul kolom ini berbeda dari yang di baris {first}; muat tiap tabel dari berkasnya sendiri",
-            "this header has other columns than that in line {first}; load each table from a file of its own"
-        ),
-    )
-}
+use crate::records::Record;
+use crate::{Cause, ColumnKey, Fault, Header, REJECT_COLUMNS, cause, cell};
 
 pub struct Row {
     header: Arc<Header>,
@@ -131,6 +14,10 @@ pub struct Row {
 }
 
 impl Row {
+    pub(crate) const fn new(header: Arc<Header>, record: Record) -> Self {
+        Self { header, record }
+    }
+
     /// The row's first line in the file, from 1.
     pub const fn line(&self) -> u64 {
         self.record.line
@@ -140,20 +27,29 @@ impl Row {
         &self.header
     }
 
-    /// Whether the row contains data. False if the row is empty or is a total of other rows.
-    fn holds_data(&self) -> bool {
-        let cells = || self.record.cells.iter().map(cell::trimmed);
-        let is_sum = cell::begins_like_sum;
-        let key = self.cell(0);
-        let sums = if self.header.shape.skips_sums {
-            is_sum(key) || key.is_empty() && cells().any(is_sum)
-        } else {
-            // A real key in this table may be a word that looks like a sum label. So a row counts as a sum only if it
-            // holds just a sum label and numbers.
-            let mut words = cells().filter(|cell| cell.contains(char::is_alphabetic));
-            words.next().is_some_and(cell::is_sum_label) && words.next().is_none()
-        };
-        self.record.open_quote || !(sums || cells().all(str::is_empty) || cells().eq(&self.header.names))
+    pub(crate) const fn cells(&self) -> &StringRecord {
+        &self.record.cells
+    }
+
+    pub(crate) const fn has_open_quote(&self) -> bool {
+        self.record.open_quote
+    }
+
+    /// The cell at a position in the file, without the space around it.
+    pub fn at(&self, position: usize) -> &str {
+        cell::trimmed(self.record.cells.get(position).unwrap_or_default())
+    }
+
+    /// The cells that are not empty, each with its position in the file.
+    pub(crate) fn filled(&self) -> impl Iterator<Item = (usize, &str)> {
+        self.record.cells.iter().map(cell::trimmed).enumerate().filter(|(_, cell)| !cell.is_empty())
+    }
+
+    /// About how many bytes of memory the row takes.
+    pub fn bytes(&self) -> usize {
+        /// The row itself, its record and the allocator's share.
+        const FIXED_BYTES: usize = 200;
+        FIXED_BYTES + self.record.cells.as_slice().len() + self.record.cells.len() * size_of::<usize>()
     }
 
     /// Refuses a row whose cells may be missing or shifted. Call it before reading a cell.

@@ -279,3 +279,22 @@ fn json_size_limit_applies_per_entry() {
         open(format!(r#"{{"contest":"ppwp","stations":[{entries}],"as_of":{{"rehearsal":true}}}}"#)).unwrap();
     assert_eq!((long.fact("contest"), long.fact("as_of.rehearsal")), (Some("ppwp"), Some("true")));
 }
+
+#[test]
+fn line_without_a_key_stops_the_table_whatever_its_words() {
+    for line in
+        ["Wilayah,Banyak,Sebutan", "Wilayah,2024,Sebutan", "Total per desa,Banyak,Sebutan", "1,3,2", ",2,1"]
+    {
+        let read = rows(CLEAN.replace("1234\n", &format!("1234\n{line}\n")));
+        assert!(
+            matches!(&read[..], [Ok(_), Err(fault)] if fault.contains("another table")),
+            "{line}: {read:?}"
+        );
+    }
+}
+
+#[test]
+fn titles_and_column_numbers_are_skipped() {
+    let text = CLEAN.replace("suara\n", "suara\n(1),(2),(3)\n").replace("1234\n", "1234\nHalaman 2\n1,2,3\n");
+    assert_eq!(rows(format!("{text}Sumber: KPU,,\n")), expected());
+}

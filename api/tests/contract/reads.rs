@@ -56,7 +56,17 @@ async fn results_sum_counted_forms_at_every_level() {
         let page = world.get(&format!("/api/v1/results/ppwp/{code}")).await;
         assert_eq!(
             keys(&page.body),
-            ["contest", "region", "as_of", "progress", "totals", "children", "next_poll_ms"]
+            [
+                "contest",
+                "region",
+                "as_of",
+                "progress",
+                "totals",
+                "shares",
+                "rule",
+                "children",
+                "next_poll_ms"
+            ]
         );
         assert_eq!(page.body["totals"]["votes"], json!({"100025": 41, "100026": 99, "100027": 60}), "{code}");
         assert_eq!(page.body["totals"]["turnout"], 205);

@@ -77,6 +77,7 @@ fn reads() -> Vec<RightsCase> {
         read("/api/v1/complaints"),
         read("/api/v1/me/sms"),
         read("/api/v1/sms/gateways"),
+        read("/api/v1/imports/0000000000000000"),
     ]
 }
 
@@ -177,6 +178,13 @@ fn maintenance() -> Vec<RightsCase> {
             "POST",
             "/api/v1/master/amendments",
             json!({"reason": "uji", "amendments": [{"action": "end_rehearsal"}]}),
+            false,
+        ),
+        write("POST", "/api/v1/imports/0000000000000000/undo", json!({"reason": "uji"}), false),
+        write(
+            "POST",
+            "/api/v1/dry-runs",
+            json!({"requests": [{"path": "/api/v1/master/regions", "body": {"regions": [{"code": "33", "name": "X"}]}}]}),
             false,
         ),
         write("POST", "/api/v1/attachments/rescan", json!({}), false),
@@ -286,6 +294,7 @@ async fn rights_table_covers_every_documented_officer_call() {
             .replace("{place}", "0")
             .replace("{name}", "ACCOUNT")
             .replace("{number}", "1")
+            .replace("{import}", "0000000000000000")
             .replace("{file}", "0.csv")
             .replace("{key}", "00000000-0000-4000-8000-000000000000")
             .replace("{sha256}", &"0".repeat(64))

@@ -16,8 +16,9 @@ async fn region_file_has_chart_table_and_progress() {
     let nation = world.get("/pemilu/hhcw/ppwp.json").await;
     assert_eq!(nation.status, 200);
     let body = &nation.body;
-    assert_eq!((&body["mode"], &body["progres"]), (&json!("hhcw"), &json!({"total": 3, "progres": 2})));
-    assert_eq!((&body["chart"]["100025"], &body["chart"]["persen"]), (&json!(41), &json!(66.66)));
+    // One of the two forms is held.
+    assert_eq!((&body["mode"], &body["progres"]), (&json!("hhcw"), &json!({"total": 3, "progres": 1})));
+    assert_eq!((&body["chart"]["100025"], &body["chart"]["persen"]), (&json!(41), &json!(33.33)));
     assert_eq!(body["table"]["31"]["100026"], 99);
     assert_eq!(body["table"]["32"], json!({"psu": "Reguler", "persen": 0.0, "status_progress": false}));
     assert!(body["ts"].as_str().is_some_and(|time| time.len() == "2024-02-16 16:25:10".len()));

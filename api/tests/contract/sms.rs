@@ -161,6 +161,58 @@ async fn typed_correction_replaces_only_the_named_revision() {
 }
 
 #[tokio::test]
+async fn first_report_by_sms_is_stored_once_after_an_undone_import() {
+    let network = Network::new().await;
+    let (world, import) = (&network.world, "00000000000000aa");
+    let item = |station| json!({"key": uuid(), "contest": "ppwp", "station": station, "if_revision": 0, "form": form()});
+    let batch = json!({"items": [item(STATION), item(SECOND)]});
+    let send = async |id| {
+        world.by(&network.admin, "POST", "/api/v1/batches", &[("rakit-import", id)], Some(&batch)).await
+    };
+    assert_eq!(send("AA").await.status, 400);
+    assert_eq!(send(import).await.body["results"][1]["status"], 201);
+    assert_eq!(network.typed("91 99 60 5 255").await["cause"], "exists");
+    let page =
+        network.as_admin(&format!("/api/v1/imports/{import}/undo"), &json!({"reason": "keliru"})).await.body;
+    assert_eq!((&page["forms"][1]["status"], &page["next"]), (&json!("undone"), &Value::Null));
+
+    let first = network.typed("91 99 60 5 255").await;
+    assert_eq!((&first["receipt"]["revision"], &first["replay"]), (&json!(2), &json!(false)));
+    assert_eq!(network.typed("91 99 60 5 255").await["receipt"], first["receipt"]);
+    let parts = network.packed(&world.token("petugas").await, SECOND, 0, &uuid(), &tally(&form())).await;
+    for _ in 0..2 {
+        assert_eq!(network.send(&parts).await.body["receipt"]["revision"], 2);
+    }
+}
+
+#[tokio::test]
+async fn sms_with_the_numbers_of_an_import_survives_its_undo() {
+    let network = Network::new().await;
+    let (world, token) = (&network.world, network.world.token("petugas").await);
+    assert_eq!(world.put(&token, SECOND, 0, &tally(&form())).await.status, 201);
+    let mut other = form();
+    other["disabled"] = json!({"male": 3, "female": 4, "total": 7});
+    let item = |station, revision, form: &Value| json!({"key": uuid(), "contest": "ppwp", "station": station, "if_revision": revision, "form": form});
+    let batch = json!({"items": [item(STATION, 0, &form()), item(SECOND, 1, &other)]});
+    let import = [("rakit-import", "00000000000000aa")];
+    world.by(&network.admin, "POST", "/api/v1/batches", &import, Some(&batch)).await;
+    let parts = network.packed(&token, STATION, 0, &uuid(), &tally(&form())).await;
+    for replay in [false, true] {
+        let answer = network.send(&parts).await.body;
+        assert_eq!((&answer["receipt"]["revision"], &answer["replay"]), (&json!(2), &json!(replay)));
+    }
+    let page =
+        network.as_admin("/api/v1/imports/00000000000000aa/undo", &json!({"reason": "keliru"})).await.body;
+    assert_eq!(
+        (&page["forms"][0]["status"], &page["forms"][1]["status"]),
+        (&json!("changed"), &json!("undone"))
+    );
+    assert_eq!(network.stored().await["form"], form());
+    let late = network.send(&network.packed(&token, SECOND, 1, &uuid(), &tally(&other)).await).await.body;
+    assert!(late["receipt"].is_null(), "an undone revision acknowledges no message: {late}");
+}
+
+#[tokio::test]
 async fn replies_to_sms_typing_mistakes_match_golden_file() {
     let network = Network::new().await;
     let code = &network.code;

@@ -74,6 +74,8 @@ impl Sums {
 pub struct CountHistory {
     stations: BTreeMap<String, Vec<(u64, Row)>>,
     regions: BTreeMap<String, Vec<(u64, Sums)>>,
+    /// The number of held forms in each region.
+    held: BTreeMap<String, Vec<(u64, u64)>>,
 }
 
 /// Records that `value` is in effect from `index` on. The last value for an index wins.
@@ -108,6 +110,9 @@ impl CountHistory {
         note(station, change.index, after.clone());
         let below = DIGITS.into_iter().filter_map(|digits| change.station.get(..digits));
         for region in std::iter::once("0").chain(below) {
+            let held = self.held.entry(region.to_owned()).or_default();
+            let count = held.last().map_or(0, |(_, count)| *count) + u64::from(after.held);
+            note(held, change.index, count - u64::from(before.held));
             let region = self.regions.entry(region.to_owned()).or_default();
             let mut sums = region.last().map(|(_, sums)| sums.clone()).unwrap_or_default();
             sums.shift(&before, &after);
@@ -122,6 +127,13 @@ impl CountHistory {
     /// A region's final totals.
     pub fn last(&self, region: &str) -> Sums {
         self.sums(region, u64::MAX)
+    }
+
+    /// Each state of a region, newest first: its totals, and the number of its held forms.
+    pub fn states<'c>(&'c self, region: &'c str) -> impl Iterator<Item = (Sums, u64)> + 'c {
+        let held = move |index: u64| at(self.held.get(region), index).copied().unwrap_or_default();
+        let history = self.regions.get(region).into_iter().flatten().rev();
+        history.map(move |(index, sums)| (sums.clone(), held(*index))).chain([(Sums::default(), 0)])
     }
 
     /// The log indexes at which the region's totals became equal to `sums`. Includes index 0 if `sums` is empty.

@@ -10,10 +10,11 @@ use crate::count_history::{CountHistory, Sums};
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum SirekapContent {
     Region {
+        /// `reported` is the file's progress, which leaves out held forms.
         sums: Sums,
         /// The votes in each row of the file. A row is a child region or a station.
         children: Vec<Vec<u64>>,
-        /// If the children are stations: how many of them have a form. Otherwise `None`.
+        /// If the children are stations: how many of them are complete. Otherwise `None`.
         reported: Option<u64>,
     },
     /// A station's file: its votes, or `None` without a form.
@@ -27,6 +28,8 @@ pub struct File {
     /// Code of the region or station.
     pub code: String,
     pub content: SirekapContent,
+    /// Whether the file may come from a release before 0.5.0, whose progress includes held forms.
+    pub may_count_held: bool,
 }
 
 impl File {
@@ -50,11 +53,11 @@ impl File {
         match &self.content {
             SirekapContent::Region { sums, .. } => {
                 let sums = sums.clone().trimmed();
-                let known = if at_rest {
-                    history.last(code) == sums
-                } else {
-                    history.indexes(code, &sums).next().is_some()
-                };
+                let mut states = history.states(code).take(if at_rest { 1 } else { usize::MAX });
+                let known = states.any(|(state, held)| {
+                    let counts_held = self.may_count_held && state.reported == sums.reported;
+                    state.votes == sums.votes && (state.reported == sums.reported + held || counts_held)
+                });
                 (!known).then(|| format!("{source}: {code} has {sums:?}, which the count did not come to"))
             }
             SirekapContent::Station(None) if at_rest => {
@@ -83,12 +86,12 @@ mod tests {
         let children = children.iter().map(|line| line.to_vec()).collect();
         let sums = Sums { reported, votes: votes.to_vec() };
         let content = SirekapContent::Region { sums, children, reported: lines };
-        File { source: "node 1".to_owned(), code: "3101011001".to_owned(), content }
+        File { source: "node 1".to_owned(), code: "3101011001".to_owned(), content, may_count_held: false }
     }
 
     fn station(votes: Option<&[u64]>) -> File {
         let content = SirekapContent::Station(votes.map(<[u64]>::to_vec));
-        File { source: "node 1".to_owned(), code: "3101011001001".to_owned(), content }
+        File { source: "node 1".to_owned(), code: "3101011001001".to_owned(), content, may_count_held: false }
     }
 
     #[test]
@@ -110,6 +113,14 @@ mod tests {
         assert_eq!(wrong.check(), None);
         assert!(wrong.end(&some(), false).unwrap().contains("did not come to"));
         assert!(region(1, &[30, 2, 0], &[&[30, 2, 0]], None).end(&some(), false).is_some());
+    }
+
+    #[test]
+    fn held_form_counts_as_progress_only_in_an_earlier_release() {
+        let file = |progress| region(progress, &[11, 1, 0], &[&[11, 1, 0], &[]], None);
+        assert_eq!(file(1).end(&some(), false), None);
+        assert!(file(2).end(&some(), false).is_some());
+        assert_eq!(File { may_count_held: true, ..file(2) }.end(&some(), false), None);
     }
 
     #[test]

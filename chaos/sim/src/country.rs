@@ -99,6 +99,8 @@ fn form(number: u64) -> Form {
     Form {
         registered: Some(all),
         turnout: Some(Turnout { dpt: all, dptb: none, dpk: none, total: all }),
+        registered_total: None,
+        turnout_total: None,
         ballots: Some(Ballots { received: total, used: total, returned: 0, unused: 0 }),
         disabled: Some(none),
         votes,

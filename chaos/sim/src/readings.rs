@@ -170,7 +170,7 @@ fn held(view: &View<MemoryEngine>, at: u64) -> Result<NodeForm, String> {
             kind: event.kind.name().to_owned(),
             revision: event.revision,
             value,
-            reading: event.reading.as_ref().map(country::number_of),
+            reading: event.reading.as_deref().map(country::number_of),
             level: event.level.map(|level| level.name().to_owned()),
             index: event.index,
         });

@@ -139,7 +139,9 @@ async fn node_rebuilds_party_totals_that_differ_from_its_stored_sums() {
     let world = World::of(1).await;
     let id = ContestId::parse("pdpd-0").unwrap();
     let contest = Command::DefineContest(Contest { id, kind: "pdpd".to_owned(), ..sample::contest() });
-    world.node(1).propose(Principal::Operator, vec![sample::item(contest)]).await.remove(0).unwrap();
+    let regions = Command::DefineRegions(vec![sample::region_definition("11")]);
+    world.node(1).propose(Principal::Operator, vec![sample::item(regions), sample::item(contest)]).await;
+    assert!(world.node(1).machine().view().catalog().election_of(&id).is_some());
     world.kill(1).await;
     let node = world.start(Settings { scrub, ..settings(1) }).await;
     node.wait_ready(TIMEOUT).await.unwrap();

@@ -210,6 +210,8 @@ impl<'register> ProvinceCount<'register> {
                 dpk: people(special, special_men),
                 total: people(total, men_voted),
             }),
+            registered_total: None,
+            turnout_total: None,
             ballots: Some(Ballots {
                 received: count(received),
                 used: count(total),

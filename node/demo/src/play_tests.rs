@@ -21,7 +21,7 @@ fn whole(people: People) -> bool {
 /// Checks a form's sums and limits. The checks follow the paper form, independently of the code in `rules`.
 fn check(station: &StationForm) {
     let StationForm { place, form } = station;
-    let Form { registered, turnout, ballots, disabled, votes, valid, invalid, total } = form;
+    let Form { registered, turnout, ballots, disabled, votes, valid, invalid, total, .. } = form;
     let (registered, turnout, ballots, disabled) =
         (registered.unwrap(), turnout.unwrap(), ballots.unwrap(), disabled.unwrap());
     let (valid, invalid, total) = (valid.unwrap(), invalid.unwrap(), total.unwrap());

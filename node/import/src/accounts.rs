@@ -3,18 +3,22 @@
 //! Passwords are sent unhashed, over TLS, because only the node can check whether a password is unchanged. That check
 //! makes a repeated import a no-op.
 
+use std::collections::BTreeSet;
+
 use api_contract::dto::accounts::Accounts;
 use api_contract::dto::master::{AccountEntry, AccountsBody, Defined};
 use api_contract::loading::Change;
-use api_contract::loading::accounts::{AccountList, AccountRow, shape};
+use api_contract::loading::accounts::{AccountList, AccountRow, is_account, shape};
+use api_contract::routes::OfficerCall;
 use node_client::client::Client;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use table::cause;
-use tally::units;
+use tally::account::Role;
 
 use super::codes::CodeStore;
 use super::rejects::Rejects;
+use super::writer::{Pass, Writer, request};
 
 /// Maximum number of accounts with passwords in one request. For each, the node computes up to two hashes, which take
 /// tens of milliseconds each.
@@ -25,7 +29,7 @@ const CODES_MAX: usize = 5_000;
 /// Reads all accounts in the file. If `codes` is false, every account needs a password.
 pub fn read(file: &TableFile, codes: bool, rejects: &mut Rejects) -> Result<AccountList, Failure> {
     let mut list = AccountList::default();
-    for row in file.table(&shape())? {
+    for row in file.table(&shape())?.keyed_by(is_account) {
         let row = row.map_err(|fault| file.failure(&fault))?;
         let added = if codes || row.check().is_err() || !row.verbatim("password").is_empty() {
             list.add(&row)
@@ -43,39 +47,59 @@ pub fn read(file: &TableFile, codes: bool, rejects: &mut Rejects) -> Result<Acco
     Ok(list)
 }
 
-/// Compares a file with the stored accounts. Passwords cannot be compared without sending them.
-pub async fn preview(
+/// Lists the changes of stored accounts, apart from their credentials. Returns the rows that can change the number of
+/// super admins.
+pub async fn compare<'l>(
     client: &Client,
-    list: &AccountList,
+    list: &'l AccountList,
     changes: &mut Vec<Change>,
-) -> Result<Defined, Failure> {
-    let (mut defined, mut next) = (Defined::default(), Some(String::new()));
+) -> Result<Vec<&'l AccountRow>, Failure> {
+    let (mut super_admins, mut next) = (BTreeSet::new(), Some(String::new()));
     while let Some(after) = next {
-        let page = client.get::<Accounts>(&format!("/api/v1/accounts?limit=1000{after}")).await?.value;
+        let path = format!("/api/v1/accounts?consistency=linearizable&limit=1000{after}");
+        let page = client.get::<Accounts>(&path).await?.value;
         for (stored, row) in
             page.accounts.iter().filter_map(|stored| Some((stored, list.get(&stored.username)?)))
         {
             let (new, active) = (row.entry(), stored.active);
             let mut note = |column, values: [&str; 2]| Change::note(changes, &row.username, column, values);
-            let differs = note("role", [&stored.role, &new.role])
-                | note("scope", [&stored.scope, &new.scope])
-                | note("active", [&active.to_string(), &new.active.unwrap_or(active).to_string()]);
-            defined.add(Defined {
-                changed: differs.into(),
-                unchanged: (!differs).into(),
-                ..Defined::default()
-            });
+            note("role", [&stored.role, &new.role]);
+            note("scope", [&stored.scope, &new.scope]);
+            note("active", [&active.to_string(), &new.active.unwrap_or(active).to_string()]);
+            super_admins.extend((stored.role == Role::SuperAdmin.name()).then_some(&row.username));
         }
         next = page.next.map(|name| format!("&next={name}"));
     }
-    let rows = units::to_u64(list.rows.len());
-    Ok(Defined { created: rows.saturating_sub(defined.changed + defined.unchanged), ..defined })
+    let matters = |row: &&AccountRow| row.role == Role::SuperAdmin || super_admins.contains(&row.username);
+    Ok(list.rows.iter().filter(matters).collect())
+}
+
+/// Sends one request. A dry run decides it as if the rows in `earlier` were stored.
+pub async fn send(
+    writer: Writer<'_>,
+    body: &AccountsBody,
+    earlier: &[&AccountRow],
+) -> Result<Defined, Failure> {
+    let define =
+        |accounts: Vec<AccountEntry>| request(OfficerCall::DefineAccounts, &AccountsBody { accounts });
+    let mut accounts = body.accounts.clone();
+    if writer.pass == Pass::Check {
+        accounts = accounts.into_iter().map(without_password).collect();
+    }
+    let earlier: Vec<AccountEntry> = earlier.iter().map(|row| without_password(row.entry())).collect();
+    let earlier = (!earlier.is_empty()).then(|| define(earlier)).transpose()?;
+    writer.send(define(accounts)?, earlier.as_slice()).await.map_err(|error| writer.failure(error))
+}
+
+/// The same account with a placeholder for its credential. No refusal depends on a password, and hashing one is slow.
+fn without_password(entry: AccountEntry) -> AccountEntry {
+    AccountEntry { password: None, code_digest: Some("0".repeat(64)), ..entry }
 }
 
 /// Splits the rows into requests. A new account without a password gets a one-time code. With `reset`, an existing
 /// account does too.
-pub fn bodies(
-    rows: &[AccountRow],
+pub fn bodies<'r>(
+    rows: impl IntoIterator<Item = &'r AccountRow>,
     reset: bool,
     issued: &mut CodeStore,
 ) -> Result<Vec<AccountsBody>, Failure> {

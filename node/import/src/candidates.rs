@@ -8,6 +8,7 @@ use api_contract::dto::contests::{Contest, ContestOption};
 use api_contract::loading::candidates_shape;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
+use serde_json::Value;
 use table::{Fault, cause, normalised};
 use tally::command::NAME_BYTES_MAX;
 
@@ -116,6 +117,19 @@ pub fn contest(constituency: &ConstituencyEntry, parties: &[Party], candidates: 
         options,
         exemptions: Vec::new(),
     }
+}
+
+/// The contest as JSON, without the values that neither the tables nor a flag give. A stored contest keeps those.
+pub fn named_values(contest: &Contest) -> Value {
+    fn drop_defaults(value: &mut Value) {
+        if let Some(object) = value.as_object_mut() {
+            object.retain(|_, value| !matches!(value, Value::Null | Value::Bool(false)));
+        }
+    }
+    let mut value = serde_json::json!(contest);
+    drop_defaults(&mut value);
+    value.get_mut("options").and_then(Value::as_array_mut).into_iter().flatten().for_each(drop_defaults);
+    value
 }
 
 #[cfg(test)]

@@ -34,8 +34,8 @@ pub struct Mapping {
     /// The column that holds the station's code. If `village` is set, it holds the station's number within the village
     /// instead.
     pub station: String,
-    /// The columns that identify the village. Joined together, their cells must give either the village's code or a key
-    /// of the `villages` map.
+    /// The columns that identify the village. Joined together, their cells must give a key of the `villages` map, the
+    /// village's code, or the names in the register from a higher level down to the village.
     pub village: Option<Names>,
     /// Maps the key that the feed uses for a village to that village's code.
     pub villages: BTreeMap<String, String>,
@@ -48,12 +48,12 @@ pub struct Mapping {
     /// Set if the feed has one row per box instead of one row per station.
     pub rows: Option<KeyedRows>,
     /// Maps each of Rakit's columns to the names of its source columns in the feed. If `rows` is set, the sources are
-    /// the keys of rows instead. The values of several sources are summed.
+    /// the keys of rows instead. The values of several sources are summed. If this is empty, the feed has Rakit's names.
     pub columns: BTreeMap<String, Names>,
 }
 
-/// The column mapping of a feed that has one row for each box (number field) of a form. The rows of a station are
-/// consecutive.
+/// The column mapping of a feed that has one row for each box (number field) of a form. The rows may be in any
+/// order.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KeyedRows {

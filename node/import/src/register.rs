@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use api_contract::dto::master::{Defined, RegionsBody};
 use api_contract::dto::regions::{RegionChild, RegionPage};
 use api_contract::dto::status::Status;
-use api_contract::loading::Comparison;
 use api_contract::loading::register::{Register, check_station_count};
+use api_contract::loading::{Comparison, halves};
+use api_contract::routes::OfficerCall;
 use indicatif::ProgressBar;
 use node_client::client::{CallError, Client};
 use node_client::table_file::TableFile;
@@ -15,6 +16,7 @@ use table::{Fault, Row, Shape};
 use tally::region::RegionCode;
 
 use super::rejects::Rejects;
+use super::writer::{Pass, Writer, request};
 
 /// A function that adds one row to the register: [`Register::add_region`] or [`Register::add_station`].
 pub type RowReader = fn(&mut Register, &Row) -> Result<(), Fault>;
@@ -54,7 +56,7 @@ pub async fn compare(
     Comparison::of(register, fetch).await
 }
 
-/// Refuses the rows whose parent region does not exist.
+/// Refuses the rows whose parent region does not exist or is dissolved.
 pub fn reject_orphans(
     file: &TableFile,
     shape: &Shape,
@@ -72,29 +74,45 @@ pub fn reject_orphans(
     Ok(())
 }
 
-/// Sends the new and changed regions and stations. Updates the counters in `defined` after each request, so they stay
-/// correct if a later request fails.
-pub async fn send(
+/// Stores the new and changed regions and stations, or does a dry run. After a failure, `defined` counts what is stored.
+pub async fn load(
     client: &Client,
-    comparison: Comparison,
+    comparison: &Comparison,
+    dry_run: bool,
     defined: &mut Defined,
     progress: &ProgressBar,
 ) -> Result<(), Failure> {
-    defined.unchanged = comparison.counts.unchanged;
-    let planned = comparison.counts.clone();
+    for writer in Writer::passes(client, dry_run).await? {
+        let mut counts = Defined { unchanged: comparison.counts.unchanged, ..Defined::default() };
+        progress.set_position(0);
+        let result = send(writer, comparison, &mut counts, progress).await;
+        if result.is_ok() || writer.pass == Pass::Store {
+            *defined = counts;
+        }
+        result.map_err(|error| writer.failure(error))?;
+    }
+    Ok(())
+}
+
+async fn send(
+    writer: Writer<'_>,
+    comparison: &Comparison,
+    defined: &mut Defined,
+    progress: &ProgressBar,
+) -> Result<(), CallError> {
+    let define = |body: &RegionsBody| request(OfficerCall::DefineRegions, body);
     let mut has_halved = false;
     for body in comparison.bodies() {
         let mut waiting = vec![body];
-        while let Some(mut body) = waiting.pop() {
-            match client.post("/api/v1/master/regions", &body, None).await {
-                // Stations with very many contests or options exceed the budget of a log entry. Send them in halves.
-                Err(error) if is_too_much_work(&error) && body.stations.len() > 1 => {
-                    let stations = body.stations.split_off(body.stations.len() / 2);
-                    waiting.extend([RegionsBody { regions: Vec::new(), stations }, body]);
+        while let Some(body) = waiting.pop() {
+            let parents = comparison.parents_of(&body).as_ref().map(define).transpose()?;
+            match writer.send(define(&body)?, parents.as_slice()).await {
+                Err(CallError::Problem(problem)) => {
+                    waiting.extend(halves(body, &problem).ok_or(CallError::Problem(problem))?);
                     has_halved = true;
                 }
                 answer => {
-                    defined.add(answer?.value);
+                    defined.add(answer?);
                     progress.inc(tally::units::to_u64(body.regions.len() + body.stations.len()));
                 }
             }
@@ -102,14 +120,9 @@ pub async fn send(
     }
     // A refused request may have stored its first stations, which its halves then report as unchanged.
     if has_halved {
-        *defined = planned;
+        defined.clone_from(&comparison.counts);
     }
     Ok(())
-}
-
-fn is_too_much_work(error: &CallError) -> bool {
-    let CallError::Problem(problem) = error else { return false };
-    problem.extra.cause.as_ref().is_some_and(|cause| cause.code == "too_much_work")
 }
 
 /// Returns the first entry in `regions` whose region the cluster does not know. Sibling regions are adjacent in the

@@ -9,15 +9,14 @@ use api_contract::loading::Change;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use indicatif::ProgressBar;
 use node_client::client::Client;
-use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use tally::contest::Contest;
+use tally::form::LONE_TOTAL_LEVEL;
 use tally::region::StationCode;
-use tally::station::CountKind;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::feed::{Content, Entry, Feed, Layout, marks};
+use super::feed::{Content, Entry, Feed};
 use super::plan::Plan;
 use super::rejects::{Reject, Rejects};
 use super::submission::{Outcome, Sender, Submission};
@@ -28,34 +27,24 @@ const BATCH_FORMS_MAX: usize = 500;
 /// options would exceed the request size limit.
 const BATCH_BOXES_MAX: usize = 50_000;
 
-/// The result of a first pass over the file.
+/// The forms of a file, before any is sent.
 #[derive(Debug, Default)]
 pub struct Survey {
     pub forms: u64,
     /// Stations abroad that have a form.
     pub abroad: BTreeSet<StationCode>,
-    /// Whether a row was exported during a rehearsal.
-    pub rehearsal: bool,
-    /// Set if a row was exported from a different contest than the one being imported. Holds the first such contest.
-    pub other_contest: Option<String>,
 }
 
 /// Reads the whole file. Malformed rows go to `rejects`.
 pub fn survey(
-    feed: Feed<'_>,
-    contest: &str,
+    feed: &Feed<'_>,
     mut rejects: Option<&mut Rejects>,
     progress: &ProgressBar,
 ) -> Result<Survey, Failure> {
     let mut survey = Survey::default();
-    for entry in feed {
+    for entry in feed.entries() {
         let Entry { rows, content } = entry?;
         survey.forms += 1;
-        survey.rehearsal |=
-            rows.iter().any(|row| marks::count_kind(row).is_ok_and(|kind| kind == CountKind::Rehearsal));
-        let other =
-            rows.iter().filter_map(marks::exported_contest).find(|own| !own.eq_ignore_ascii_case(contest));
-        survey.other_contest = survey.other_contest.or_else(|| other.map(str::to_owned));
         progress.inc(1);
         if let Content::Form(station, _) = content {
             survey.abroad.extend(station.abroad().then_some(station));
@@ -73,6 +62,10 @@ pub struct Import<'i> {
     pub summary: Summary,
     /// The boxes that were changed by corrections. Only the first `CHANGES_MAX` are kept.
     pub changes: Vec<Change>,
+    /// Number of forms in the file that have a lone total.
+    pub lone_totals: u64,
+    /// Whether the cluster's feature level allows lone totals. If not, the forms are sent without them.
+    pub keeps_lone_totals: bool,
     rejects: &'i mut Rejects,
     /// Counts the forms that have an outcome.
     progress: &'i ProgressBar,
@@ -86,7 +79,16 @@ pub struct Import<'i> {
 impl<'i> Import<'i> {
     pub fn new(rejects: &'i mut Rejects, progress: &'i ProgressBar) -> Self {
         let (summary, changes, stored, repeated) = Default::default();
-        Self { summary, changes, rejects, progress, stored, repeated }
+        Self {
+            summary,
+            changes,
+            lone_totals: 0,
+            keeps_lone_totals: false,
+            rejects,
+            progress,
+            stored,
+            repeated,
+        }
     }
 
     /// Sends all forms of a file.
@@ -95,22 +97,23 @@ impl<'i> Import<'i> {
         client: &Client,
         plan: &Plan,
         contest: &Contest,
-        file: &TableFile,
-        layout: &Layout,
+        feed: &Feed<'_>,
     ) -> Result<(), Failure> {
+        let layout = feed.layout;
         let status = client.get::<Status>("/api/v1/status?consistency=linearizable").await?;
+        self.keeps_lone_totals = status.value.level >= LONE_TOTAL_LEVEL;
         let keys = Uuid::new_v5(&Uuid::NAMESPACE_URL, format!("rakit://{}", status.value.cluster).as_bytes());
         let sender =
             &Sender { client, plan, contest, layout, keys, before: status.index.unwrap_or_default() };
         let size =
             BATCH_BOXES_MAX.checked_div(layout.box_names().count()).unwrap_or(1).clamp(1, BATCH_FORMS_MAX);
-        let mut feed = Feed::open(file, layout)?;
+        let mut entries = feed.entries();
         let (mut batches, mut failure, mut ended) = (FuturesUnordered::new(), None, false);
         let mut acknowledged = Instant::now();
         loop {
             while !ended && failure.is_none() && batches.len() < plan.in_flight {
                 let mut batch = Vec::with_capacity(size);
-                match self.fill(&mut feed, sender, &mut batch, size) {
+                match self.fill(&mut entries, sender, &mut batch, size) {
                     Ok(more) => ended = !more,
                     Err(error) => failure = Some(error),
                 }
@@ -133,15 +136,19 @@ impl<'i> Import<'i> {
     /// file.
     fn fill(
         &mut self,
-        feed: &mut Feed<'_>,
+        entries: &mut impl Iterator<Item = Result<Entry, Failure>>,
         sender: &Sender<'_>,
         batch: &mut Vec<Submission>,
         size: usize,
     ) -> Result<bool, Failure> {
         while batch.len() < size {
-            let Some(Entry { rows, content }) = feed.next().transpose()? else { return Ok(false) };
+            let Some(Entry { rows, content }) = entries.next().transpose()? else { return Ok(false) };
             let (code, rule, fault) = match content {
-                Content::Form(station, form) => {
+                Content::Form(station, mut form) => {
+                    self.lone_totals += u64::from(form.has_lone_total());
+                    if !self.keeps_lone_totals {
+                        (form.registered_total, form.turnout_total) = (None, None);
+                    }
                     batch.push(sender.submission(rows, station, &form));
                     continue;
                 }

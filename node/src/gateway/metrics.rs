@@ -240,6 +240,16 @@ impl Gateway {
         figures
             .gauge("rakit_scrub_index", "Log index of the last scrub pass without a finding")
             .value(equality.scrubbed_index);
+        let party_totals = self.cluster.machine().party_totals_checks();
+        figures
+            .counter(
+                "rakit_party_totals_checks_total",
+                "Comparisons of the party totals with the stored sums",
+            )
+            .value(party_totals.checks);
+        figures
+            .counter("rakit_party_totals_rebuilds_total", "Rebuilds of party totals that were wrong")
+            .value(party_totals.rebuilds);
     }
 
     fn export_attachments(&self, figures: &mut Exposition) {

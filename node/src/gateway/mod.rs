@@ -229,14 +229,19 @@ impl Commands for Gateway {
 }
 
 impl Gateway {
-    /// Refuses a form with `CountKind::Unmarked` while the feature level is too low for that kind. A leader on release
-    /// 0.3.0 could not decode the form, and all other forms forwarded in the same frame would fail too.
+    /// Refuses a form with a lone total or `CountKind::Unmarked` while the feature level is too low for it. A leader on
+    /// an older release could not decode the form, and all other forms forwarded in the same frame would fail too.
     fn above_level(&self, item: &Item) -> Option<Answer> {
         let Command::OnForm { step, .. } = &item.command else { return None };
-        step.submission().filter(|submission| submission.count_kind == CountKind::Unmarked)?;
+        let needed = if step.has_lone_total() {
+            tally::form::LONE_TOTAL_LEVEL
+        } else {
+            step.submission().filter(|submission| submission.count_kind == CountKind::Unmarked)?;
+            UNMARKED_LEVEL
+        };
         let level = self.cluster.view().ledger().ok()?.level;
         let outcome = Outcome::Refused(Refusal::LevelTooLow { level });
-        (level < UNMARKED_LEVEL).then_some(Answer { outcome, replay: false })
+        (level < needed).then_some(Answer { outcome, replay: false })
     }
 }
 

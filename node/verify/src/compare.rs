@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use api_contract::dto::results::{FigureForms, ResultShare, ResultShares};
 use node_setup::text;
 use tally::contest::Contest;
 use tally::election::{Catalog, Kind};
@@ -15,7 +16,7 @@ use tally::region::RegionCode;
 use super::ballots::Ballots;
 use super::finding::{Difference, FindingKind, Findings, Mismatch};
 use super::html;
-use super::pages::{Content, Numbers, Page, RowPlace, Rows};
+use super::pages::{Content, FORMS, Numbers, Page, RowPlace, Rows, form_counts};
 use super::replay::{RegionLog, Replay};
 
 const COUNTED: &str = "counted_votes.";
@@ -72,13 +73,15 @@ fn recounted(
     let is_marked = parts.iter().any(|part| part.contest.has_disqualified());
     let mut sums = Numbers { counted: is_marked.then(|| zeros.clone()), votes: zeros, ..Numbers::default() };
     for part in parts {
-        let Numbers { fields, votes, shares, .. } = summable(replay.numbers(part.contest.id, place))?;
+        let Numbers { fields, votes, shares, turnout_of_all_lists, .. } =
+            summable(replay.numbers(part.contest.id, place))?;
         let counted = sums.counted.iter_mut().flatten().zip(part.by_party(counted(&part.contest, &votes)));
         let parties = sums.votes.iter_mut().zip(part.by_party(votes));
         for (sum, number) in sums.fields.iter_mut().zip(fields).chain(parties).chain(counted) {
             *sum = sum.checked_add(number).ok_or_else(overflow)?;
         }
         sums.shares.add(shares);
+        sums.turnout_of_all_lists.add(turnout_of_all_lists);
     }
     summable(sums)
 }
@@ -94,6 +97,32 @@ fn label_votes<'p>(options: &[&'p str], votes: &[u64], by_party: bool) -> Vec<(&
         labelled.sort_unstable();
     }
     labelled
+}
+
+/// Pairs the bases and the percentages that a row states with the recounted ones. Each pair has its field's prefix and
+/// name.
+fn bases(
+    published: &Numbers,
+    shares: Option<&ResultShares>,
+    recounted: &Numbers,
+) -> Vec<(&'static str, &'static str, (u64, u64))> {
+    let [reported, held, ..] = recounted.fields;
+    let counted = reported.saturating_sub(held);
+    let forms = form_counts(FigureForms::of(&recounted.shares, counted), counted);
+    let forms = published.stated_forms.into_iter().flatten().zip(forms);
+    let mut pairs: Vec<_> = FORMS.into_iter().zip(forms).map(|(name, pair)| ("forms.", name, pair)).collect();
+    if let Some(shown) = shares {
+        let own = ResultShares::of(&recounted.shares);
+        let numbers = |share: ResultShare| [share.part, share.whole, share.forms];
+        for (prefix, shown, own) in
+            [("shares.turnout.", shown.turnout, own.turnout), ("shares.invalid.", shown.invalid, own.invalid)]
+        {
+            let named =
+                ["part", "whole", "forms"].into_iter().zip(numbers(shown).into_iter().zip(numbers(own)));
+            pairs.extend(named.map(|(name, pair)| (prefix, name, pair)));
+        }
+    }
+    pairs
 }
 
 fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay, findings: &mut Findings) {
@@ -141,6 +170,10 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
             place.fields().into_iter().zip(published.fields.into_iter().zip(recounted.fields))
         {
             record("", field, numbers);
+        }
+        let shares = rows.shares.as_deref().filter(|_| place == RowPlace::Region(page.region));
+        for (prefix, name, numbers) in bases(&published, shares, &recounted) {
+            record(prefix, name, numbers);
         }
         let is_marked = published.counted.is_some() || recounted.counted.is_some();
         let counted = is_marked.then(|| (COUNTED, published.counted(), recounted.counted()));

@@ -53,6 +53,9 @@ pub(crate) struct PageText {
     pub(crate) index: u64,
     /// Whether the page has a headline about who is ahead. Pages of release 0.3.0 lack it and have another layout.
     pub(crate) has_headline: bool,
+    /// Whether the page gives each figure's basis, and leaves held forms out of its progress. Pages of release 0.4.0 and
+    /// earlier do neither.
+    pub(crate) has_bases: bool,
     blocks: BTreeMap<&'static str, Vec<String>>,
 }
 
@@ -160,6 +163,7 @@ impl PageText {
     /// shares in a link preview.
     fn add_tag(&mut self, tag: &Tag<'_>, block: Option<&'static str>) -> Option<()> {
         self.has_headline |= tag.get("id") == "ringkas";
+        self.has_bases |= tag.attributes.contains_key("data-bases");
         match (tag.name, block) {
             ("tr", Some(block)) | ("li", Some(block @ "suara")) => self.add(block, ROW),
             ("td" | "th", Some(block)) => self.add(block, CELL),

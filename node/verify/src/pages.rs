@@ -6,12 +6,12 @@
 
 use std::sync::Arc;
 
-use api_contract::dto::results::{Progress, ResultChild, ResultsPage, Totals};
+use api_contract::dto::results::{FigureForms, Progress, ResultChild, ResultShares, ResultsPage, Totals};
 use node_setup::text;
 use tally::contest::OPTIONS_MAX;
 use tally::ids::ContestId;
 use tally::region::{Level, RegionCode, StationCode};
-use tally::shares::Shares;
+use tally::shares::{Ratio, Shares};
 use tally::station::TallyState;
 
 use super::finding::{FindingKind, Mismatch};
@@ -49,6 +49,18 @@ pub(crate) struct Numbers {
     /// The votes that remain after disqualifications; `None` if no option is disqualified.
     pub(crate) counted: Option<Vec<u64>>,
     pub(crate) shares: Shares,
+    /// The turnout as release 0.4.0 shows it, which includes voter lists of 0.
+    pub(crate) turnout_of_all_lists: Ratio,
+    /// The number of forms behind each figure, if a JSON page states it, in the order of [`FORMS`].
+    pub(crate) stated_forms: Option<[u64; 5]>,
+}
+
+/// The names of the numbers in `totals.forms`.
+pub(crate) const FORMS: [&str; 5] = ["valid", "invalid", "total", "registered", "turnout"];
+
+/// The numbers of `totals.forms`. Without that object, each figure rests on all `counted` forms.
+pub(crate) fn form_counts(forms: Option<FigureForms>, counted: u64) -> [u64; 5] {
+    forms.map_or([counted; 5], |of| [of.valid, of.invalid, of.total, of.registered, of.turnout])
 }
 
 impl Numbers {
@@ -152,21 +164,42 @@ pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), M
             (line.code.parse().unwrap_or(0), [(line.state != "absent").into(), 1, is_flagged.into(), 0])
         }
     };
+    let below = page.children.iter().filter_map(|child| match child {
+        ResultChild::Region(line) => Some(&line.progress),
+        ResultChild::Station(_) => None,
+    });
+    let agrees = |of: &Progress| {
+        of.counted.is_none_or(|counted| Some(counted) == of.reported.checked_sub(of.held))
+            && of.missing.is_none_or(|missing| Some(missing) == of.stations.checked_sub(of.reported))
+    };
     let [reported, stations, flagged, registered] = counts(&page.progress);
     // Station rows omit the number of registered voters, so a village's total of them cannot be checked.
     let registered = if region.level() == Level::Village { 0 } else { registered };
-    check_rows([reported, stations, flagged, registered], &page.children.iter().map(row).collect::<Vec<_>>())
+    check_rows(
+        [reported, stations, flagged, registered],
+        &page.children.iter().map(row).collect::<Vec<_>>(),
+    )?;
+    if !below.chain([&page.progress]).all(agrees) {
+        let text = text!(
+            "angka progresnya saling bertentangan",
+            "the numbers of its progress contradict each other"
+        );
+        return Err((FindingKind::Total, text));
+    }
+    Ok(())
 }
 
 /// The vote counts and other numbers from one JSON results page.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Rows {
     pub(crate) options: Arc<[String]>,
-    /// One row for the region, then one for each child. A row holds the code, the numeric fields, and the votes of each
-    /// option.
+    /// One row for the region, then one for each child. A row holds the code, the numeric fields, the forms behind
+    /// each figure, and the votes of each option.
     varints: Box<[u8]>,
     /// Whether each row in `varints` ends with a second list of votes: those that remain after disqualifications.
     has_counted: bool,
+    /// The region's percentages. A page without them is of release 0.4.0 or earlier, and states no bases either.
+    pub(crate) shares: Option<Box<ResultShares>>,
 }
 
 fn push_varint(bytes: &mut Vec<u8>, mut number: u64) {
@@ -187,7 +220,9 @@ fn push_row(
     has_counted: bool,
 ) -> Option<()> {
     let numbers = totals.map_or([0; 5], |of| [of.valid, of.invalid, of.total, of.registered, of.turnout]);
-    start.into_iter().chain(numbers).for_each(|number| push_varint(rows, number));
+    let [_, reported, held, ..] = start;
+    let forms = form_counts(totals.and_then(|totals| totals.forms), reported.saturating_sub(held));
+    start.into_iter().chain(numbers).chain(forms).for_each(|number| push_varint(rows, number));
     let counted = has_counted.then(|| totals.map(Totals::counted));
     for votes in [totals.map(|totals| &totals.votes)].into_iter().chain(counted) {
         votes.is_none_or(|votes| votes.0.iter().map(|(option, _)| option).eq(options)).then_some(())?;
@@ -234,17 +269,21 @@ impl Rows {
             };
             push_row(&mut rows, first, totals, &options, has_counted)?;
         }
-        Some((Self { options, varints: rows.into(), has_counted }, children))
+        Some((
+            Self { options, varints: rows.into(), has_counted, shares: page.shares.map(Box::new) },
+            children,
+        ))
     }
 
     /// Decodes the rows of the page for `region`. The first row is that of the region itself.
     pub(crate) fn decode(&self, region: RegionCode) -> Vec<(RowPlace, Numbers)> {
         let varint = |bytes: &[u8]| bytes.iter().rev().fold(0, |sum, byte| sum << 7 | u64::from(byte & 0x7f));
         let numbers: Vec<u64> = self.varints.split_inclusive(|byte| *byte < 0x80).map(varint).collect();
-        let width = self.options.len() * (1 + usize::from(self.has_counted)) + FIELD_COUNT + 1;
+        let width = self.options.len() * (1 + usize::from(self.has_counted)) + FIELD_COUNT + FORMS.len() + 1;
         let row = |(position, row): (usize, &[u64])| {
             let (code, numbers) = row.split_first()?;
-            let (fields, votes) = numbers.split_first_chunk()?;
+            let (fields, rest) = numbers.split_first_chunk()?;
+            let (forms, votes) = rest.split_first_chunk()?;
             let place = match region.child_level() {
                 _ if position == 0 => RowPlace::Region(region),
                 Some(level) => RowPlace::Region(RegionCode::new(level, *code)?),
@@ -252,7 +291,17 @@ impl Rows {
             };
             let (votes, counted) = votes.split_at_checked(self.options.len())?;
             let counted = self.has_counted.then(|| counted.to_vec());
-            Some((place, Numbers { fields: *fields, votes: votes.to_vec(), counted, ..Numbers::default() }))
+            let stated_forms = self.shares.is_some().then_some(*forms);
+            Some((
+                place,
+                Numbers {
+                    fields: *fields,
+                    votes: votes.to_vec(),
+                    counted,
+                    stated_forms,
+                    ..Numbers::default()
+                },
+            ))
         };
         numbers.chunks(width).enumerate().filter_map(row).collect()
     }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use api_contract::dto::results::{ResultChild, ResultsPage, Totals};
+use api_contract::dto::results::{Progress, ResultChild, ResultsPage, Totals};
 use api_contract::dto::text::{local_seconds, parse_time};
 use node_setup::text;
 use serde_json::Value;
@@ -54,7 +54,9 @@ fn flatten(value: &Value, keys: &[&str], values: &mut Values) {
         for (key, value) in object {
             flatten(value, &[keys, &[key.as_str()]].concat(), values);
         }
-    } else if !(value.is_string() && matches!(keys, ["ts" | "mode" | "demo"] | [.., "psu"])) {
+    } else if !(value.is_string() && matches!(keys, ["ts" | "mode" | "demo"] | [.., "psu"])
+        || keys == ["notices"])
+    {
         insert(values, keys, &value.to_string());
     }
 }
@@ -62,6 +64,11 @@ fn flatten(value: &Value, keys: &[&str], values: &mut Values) {
 fn percent(reported: u64, stations: u64) -> String {
     let hundredths = (u128::from(reported) * 10_000).checked_div(stations.into()).unwrap_or(0).min(10_000);
     format!("{}.{:02}", hundredths / 100, hundredths % 100)
+}
+
+/// The stations that a file gives as its progress. In release 0.4.0, they include held forms.
+fn counted(progress: &Progress) -> u64 {
+    progress.counted.unwrap_or(progress.reported)
 }
 
 fn insert_votes(values: &mut Values, keys: &[&str], totals: &Totals) {
@@ -74,15 +81,19 @@ fn expected(page: &ResultsPage, is_election: bool) -> Values {
     let (mut values, progress) = (Values::new(), &page.progress);
     insert_votes(&mut values, &["chart"], &page.totals);
     if !is_election {
-        insert(&mut values, &["chart", "persen"], &percent(progress.reported, progress.stations));
+        insert(&mut values, &["chart", "persen"], &percent(counted(progress), progress.stations));
     }
     insert(&mut values, &["progres", "total"], &progress.stations.to_string());
-    insert(&mut values, &["progres", "progres"], &progress.reported.to_string());
+    insert(&mut values, &["progres", "progres"], &counted(progress).to_string());
     for child in &page.children {
         let ResultChild::Region(line) = child else { continue };
         let (code, reported) = (line.code.as_str(), line.progress.reported);
         insert_votes(&mut values, &["table", code], &line.totals);
-        insert(&mut values, &["table", code, "persen"], &percent(reported, line.progress.stations));
+        insert(
+            &mut values,
+            &["table", code, "persen"],
+            &percent(counted(&line.progress), line.progress.stations),
+        );
         insert(&mut values, &["table", code, "status_progress"], &(reported > 0).to_string());
     }
     values
@@ -105,7 +116,7 @@ pub(crate) fn compare(bytes: &[u8], page: &ResultsPage, is_election: bool) -> Op
     let reported = file.pointer("/progres/progres").and_then(Value::as_u64);
     // To detect an older file, compare the number of forms as well as the timestamp. Until a region has its first form,
     // the file's timestamp is just the polling day.
-    let is_older = reported.is_some_and(|reported| reported < page.progress.reported)
+    let is_older = reported.is_some_and(|reported| reported < counted(&page.progress))
         || file
             .get("ts")
             .and_then(Value::as_str)

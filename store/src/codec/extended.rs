@@ -1,6 +1,6 @@
 //! Encodes rows that have extra fields. Feature level 4 adds an extra field to the ledger, regions, stations and
 //! contests. Level 9 adds one to accounts, and a second one to the ledger and contests. Level 10 adds one to the
-//! choice of storage.
+//! choice of storage and to events.
 //!
 //! Invariant: a row whose extra fields have their default values is written in format 1, so earlier releases can read
 //! it and get the same hash. Format 2 is format 1 followed by the first extra field. Format 3 is for rows that use the

@@ -21,7 +21,7 @@ use tally::command::Proposal;
 use tally::outcome::Answer;
 use tally::region::Region;
 use tally::row::{Row, RowKey};
-use tally::station::Station;
+use tally::station::{Event, Station};
 use tally::storage::StorageChoice;
 
 pub(crate) use entry::{decode_entry, encode_entry};
@@ -70,10 +70,10 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Account(row) => {
             seal_extended::<_, _, Option<v1::SmsKeyV1>>(v1::AccountV1::of(row), &row.sms_key)
         }
-        Row::Username(row) => seal(Format::RowV1, &row.0),
+        Row::Username(row) | Row::Import(row) => seal(Format::RowV1, &row.0),
         Row::Session(row) => seal(Format::RowV1, &v1::SessionV1::of(row)),
         Row::Tally(row) | Row::SetAside(row) => seal(Format::RowV1, &v1::TallyV1::of(row)),
-        Row::Event(row) => seal(Format::RowV1, &v1::EventV1::of(row)),
+        Row::Event(row) => seal_extended::<_, _, Option<v1::ImportMarkV1>>(v1::EventV1::of(row), &row.import),
         Row::Aggregate(row) => seal(Format::RowV1, &v1::AggregateV1::of(row)),
         Row::Change(row) | Row::Attachment(row) => seal(Format::RowV1, &v1::ChangeV1::of(row)),
         Row::Request(row) => seal(Format::RowV1, &v1::RequestRecordV1::of(row)),
@@ -124,7 +124,11 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
         RowKey::Username(_) => Row::Username(row_v1::<u64, _>(bytes)?),
         RowKey::Session(_) => Row::Session(row_v1::<v1::SessionV1, _>(bytes)?),
         RowKey::Tally(..) => Row::Tally(row_v1::<v1::TallyV1, _>(bytes)?),
-        RowKey::Event(..) => Row::Event(row_v1::<v1::EventV1, _>(bytes)?),
+        RowKey::Event(..) => {
+            Row::Event(unseal_extended::<Event, v1::EventV1, _, Option<v1::ImportMarkV1>>(bytes, |row| {
+                &mut row.import
+            })?)
+        }
         RowKey::Aggregate(..) => Row::Aggregate(row_v1::<v1::AggregateV1, _>(bytes)?),
         RowKey::Change(..) => Row::Change(row_v1::<v1::ChangeV1, _>(bytes)?),
         RowKey::Request(..) => Row::Request(row_v1::<v1::RequestRecordV1, _>(bytes)?),
@@ -148,6 +152,7 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
                 |row| &mut row.identity,
             )?)
         }
+        RowKey::Import(..) => Row::Import(row_v1::<u64, _>(bytes)?),
         RowKey::Node(_) => Row::Node(row_v1::<v1::NodeReleaseV1, _>(bytes)?),
         RowKey::Complaint(..) => Row::Complaint(row_v1::<v1::ComplaintV1, _>(bytes)?),
         RowKey::Complaints(..) => Row::Complaints(row_v1::<v1::ComplaintsV1, _>(bytes)?),

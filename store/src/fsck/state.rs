@@ -55,6 +55,7 @@ impl FindingsByKind {
             | RowKey::Amendment(..)
             | RowKey::Event(..)
             | RowKey::Change(..)
+            | RowKey::Import(..)
             | RowKey::Complaint(..)
             | RowKey::Complaints(..) => self.history.count(),
             RowKey::Request(..) | RowKey::RequestQueue(_) => self.requests.count(),

@@ -85,17 +85,24 @@ fn master_data(ledger: Option<&Row>) -> MasterData {
     if let Some(Row::Ledger(ledger)) = ledger { ledger.master_data } else { MasterData::default() }
 }
 
-/// The catalog after a batch of entries is applied. Returns `None` if the catalog must be reloaded from the rows, for
-/// example because an existing contest changed.
+enum CatalogUpdate {
+    Done(Catalog),
+    /// An existing contest changed, so the catalog must be reloaded from the rows.
+    Reload,
+    /// The catalog contradicts the stored sums, and must be reloaded too.
+    Repair,
+}
+
+/// The catalog after a batch of entries is applied.
 fn updated_catalog<E: Engine>(
     before: &View<E>,
     round: &Round<'_, E>,
     contests: &Contests,
-) -> Result<Option<Catalog>, StoreError> {
+) -> Result<CatalogUpdate, StoreError> {
     let mut added = Vec::new();
     for (key, stored) in &round.watched {
         match (key, stored) {
-            (RowKey::Contest(_), Some(_)) => return Ok(None),
+            (RowKey::Contest(_), Some(_)) => return Ok(CatalogUpdate::Reload),
             (RowKey::Contest(id), None) => added.extend(contests.get(id).cloned()),
             _ => {}
         }
@@ -109,10 +116,10 @@ fn updated_catalog<E: Engine>(
             && let Err(error) = catalog.update(key, stored.as_deref(), round.held(key))
         {
             tracing::error!(%error, "party totals are read again from the rows; report this bug");
-            return Ok(None);
+            return Ok(CatalogUpdate::Repair);
         }
     }
-    Ok(Some(catalog))
+    Ok(CatalogUpdate::Done(catalog))
 }
 
 impl<E: Engine> Machine<E> {
@@ -217,9 +224,14 @@ impl<E: Engine> Machine<E> {
         // times, so the catalog is reloaded once the removal ends.
         let removal_ended = cleared && !after.clearing();
         let contests = round.contests();
-        let catalog = match updated_catalog(&view, &round, &contests)? {
-            Some(updated) if !removal_ended => updated,
-            _ => read_catalog(&buffer.over(&core.engine), &contests)?,
+        let update = updated_catalog(&view, &round, &contests)?;
+        let is_repaired = matches!(update, CatalogUpdate::Repair);
+        self.shared.party_totals_rebuilds.fetch_add(is_repaired.into(), Ordering::Relaxed);
+        let catalog = match update {
+            CatalogUpdate::Done(updated) if !removal_ended => updated,
+            CatalogUpdate::Done(_) | CatalogUpdate::Reload | CatalogUpdate::Repair => {
+                read_catalog(&buffer.over(&core.engine), &contests)?
+            }
         };
 
         let next = StateSnapshot {
@@ -232,17 +244,17 @@ impl<E: Engine> Machine<E> {
             contests,
             catalog,
         };
-        self.publish(next, &round, rehearsal_changed);
+        self.publish(next, &round, rehearsal_changed || is_repaired);
         self.shared.entries_since_flush.fetch_add(units::to_u64(answers.len()), Ordering::AcqRel);
         self.shared.bytes_since_flush.fetch_add(units::to_u64(bytes), Ordering::AcqRel);
         Ok(answers)
     }
 
     /// Updates the dirty regions, the new attachments and the caches, then publishes the view.
-    fn publish(&self, next: StateSnapshot<E>, round: &Round<'_, E>, rehearsal_changed: bool) {
+    fn publish(&self, next: StateSnapshot<E>, round: &Round<'_, E>, changes_all: bool) {
         let mut dirty = self.shared.dirty.lock();
         let mut attachments = self.shared.attachments.lock();
-        if rehearsal_changed {
+        if changes_all {
             *dirty = DirtyRegions::ALL;
         }
         for (key, slot) in round.changed() {

@@ -75,6 +75,7 @@ impl DirtyRegions {
             | RowKey::LogNode(..)
             | RowKey::Signatures
             | RowKey::Storage
+            | RowKey::Import(..)
             | RowKey::Complaint(..) => {}
         }
     }

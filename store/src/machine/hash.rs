@@ -61,7 +61,11 @@ pub(crate) fn bucket_of(key: &RowKey) -> usize {
         | RowKey::Signatures
         | RowKey::Storage
         | RowKey::Node(_) => 0,
-        RowKey::Change(..) | RowKey::Attachment(_) | RowKey::Audit(..) | RowKey::Amendment(..) => 1,
+        RowKey::Change(..)
+        | RowKey::Attachment(_)
+        | RowKey::Audit(..)
+        | RowKey::Amendment(..)
+        | RowKey::Import(..) => 1,
         RowKey::Request(..) | RowKey::RequestQueue(_) => 2,
         RowKey::Region(region) | RowKey::Aggregate(_, region) | RowKey::Neighbourhood(_, region) => {
             bucket_of_region(*region)

@@ -14,6 +14,7 @@ mod filter;
 mod flush;
 mod hash;
 mod open;
+mod party_totals;
 mod preload;
 pub(crate) mod quarantine;
 mod recent;
@@ -42,6 +43,7 @@ pub(crate) use hash::{SumsBuilder, recompute, sums};
 pub(crate) use open::{
     check_level, check_level_of, create, open, read_applied, read_ledger, read_points, read_sums,
 };
+pub use party_totals::PartyTotalsChecks;
 pub use scrub::differing_parts;
 pub(crate) use snapshots::describe;
 pub use snapshots::{IncomingSnapshot, VerifiedSnapshot};
@@ -103,6 +105,8 @@ struct Shared<E: Engine> {
     retired: Mutex<Vec<(String, Weak<dyn Any + Send + Sync>)>>,
     entries_since_flush: AtomicU64,
     bytes_since_flush: AtomicU64,
+    party_totals_checks: AtomicU64,
+    party_totals_rebuilds: AtomicU64,
     quarantine: ArcSwapOption<String>,
     fence: OnceLock<String>,
     snapshots: SnapshotDirectory<E>,

@@ -192,6 +192,8 @@ pub(crate) fn open<E: Engine>(
         retired: Mutex::default(),
         entries_since_flush: AtomicU64::new(0),
         bytes_since_flush: AtomicU64::new(0),
+        party_totals_checks: AtomicU64::new(0),
+        party_totals_rebuilds: AtomicU64::new(0),
         quarantine: ArcSwapOption::new(super::quarantine::read(disk)?.map(Arc::new)),
         fence: super::fence::read(disk)?.map_or_else(OnceLock::new, OnceLock::from),
         snapshots,

@@ -39,7 +39,9 @@ pub(super) struct Base<'a, E> {
 
 impl<E: Engine> Base<'_, E> {
     fn slot(&self, key: &RowKey) -> Result<Slot, StoreError> {
-        if RecentSums::takes(key) || matches!(key, RowKey::Tally(..) | RowKey::Request(..)) {
+        if RecentSums::takes(key)
+            || matches!(key, RowKey::Tally(..) | RowKey::Request(..) | RowKey::SetAside(..))
+        {
             let key_bytes = keys::row(key);
             if let Some(value) = RecentSums::takes(key).then(|| self.recent.get(key)).flatten() {
                 return slot_of(key, &key_bytes, value);

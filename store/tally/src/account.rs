@@ -97,6 +97,11 @@ impl Role {
         matches!(self, Self::SuperAdmin | Self::Certifier)
     }
 
+    /// Whether the role may undo an import. That takes forms out of the count, as the withdrawal of a station does.
+    pub const fn undoes_imports(self) -> bool {
+        matches!(self, Self::SuperAdmin)
+    }
+
     /// Whether the role may answer complaints.
     pub const fn answers(self) -> bool {
         matches!(self, Self::SuperAdmin | Self::Admin | Self::Certifier | Self::Reviewer)

@@ -37,8 +37,8 @@ impl Totals {
             valid: count(form.valid),
             invalid: count(form.invalid),
             total: count(form.total),
-            registered: count(form.registered.map(|people| people.total)),
-            turnout: count(form.turnout.map(|turnout| turnout.total.total)),
+            registered: count(form.voter_list()),
+            turnout: count(form.voted()),
         }
     }
 }

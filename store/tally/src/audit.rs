@@ -31,7 +31,9 @@ impl Actor {
         match principal {
             Principal::System => Self::System,
             Principal::Operator => Self::Operator,
-            Principal::Session { account, .. } | Principal::Sms { account, .. } => Self::Account(account),
+            Principal::Session { account, .. }
+            | Principal::Sms { account, .. }
+            | Principal::Import { account, .. } => Self::Account(account),
             Principal::Public => Self::Public,
         }
     }

@@ -15,7 +15,8 @@ use crate::contest::Contest;
 use crate::earlier::EarlierResult;
 use crate::form::Form;
 use crate::ids::{
-    AccountId, Address, AttachmentId, ContestId, Fingerprint, LogTime, NodeId, RequestKey, SessionId,
+    AccountId, Address, AttachmentId, ContestId, Fingerprint, ImportId, LogTime, NodeId, RequestKey,
+    SessionId,
 };
 use crate::log::LogCommand;
 use crate::region::{Level, RegionCode, StationCode};
@@ -272,11 +273,24 @@ pub enum FormStep {
         verdict: ComplaintVerdict,
         text: String,
     },
+    /// Returns the form to what it was before an import, unless it has changed since. Needs feature level 10.
+    Undo {
+        import: ImportId,
+        reason: String,
+    },
 }
 
 impl FormStep {
     pub const fn on(self, contest: ContestId, station: StationCode) -> Command {
         Command::OnForm { contest, station, step: self }
+    }
+
+    /// Whether the step carries a form that needs [`crate::form::LONE_TOTAL_LEVEL`].
+    pub const fn has_lone_total(&self) -> bool {
+        if let Some(submission) = self.submission() {
+            return submission.form.has_lone_total();
+        }
+        matches!(self, Self::Review { form, .. } if form.has_lone_total())
     }
 
     /// The submission that a `Report` or `Correct` step carries; `None` for other steps.

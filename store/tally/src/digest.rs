@@ -2,7 +2,8 @@
 //!
 //! Promise: SHA-256 over the form as JSON with all keys present, nulls written, keys sorted by byte, no white space and
 //! plain integers (`docs/reference/log.md` has test vectors). Two forms have the same digest only if they are equal box
-//! by box. The order of the contest's options does not affect the digest.
+//! by box. The order of the contest's options does not affect the digest. The key of a lone total is present only in
+//! a form that has it.
 
 use alloc::string::String;
 
@@ -22,6 +23,7 @@ pub fn form_digest(form: &Form, contest: &Contest) -> FormDigest {
 pub fn canonical_json(form: &Form, contest: &Contest) -> String {
     // This capacity is enough if every count has three digits and every option identifier has nine bytes.
     let mut json = String::with_capacity(16 * form.votes.len() + 512);
+    let [registered_total, turnout_total] = form.lone_totals();
     json.push_str("{\"ballots\":");
     optional(&mut json, form.ballots.as_ref(), ballots);
     json.push_str(",\"disabled\":");
@@ -30,10 +32,12 @@ pub fn canonical_json(form: &Form, contest: &Contest) -> String {
     optional(&mut json, form.invalid, count);
     json.push_str(",\"registered\":");
     optional(&mut json, form.registered.as_ref(), people);
+    lone_total(&mut json, ",\"registered_total\":", registered_total);
     json.push_str(",\"total\":");
     optional(&mut json, form.total, count);
     json.push_str(",\"turnout\":");
     optional(&mut json, form.turnout.as_ref(), turnout);
+    lone_total(&mut json, ",\"turnout_total\":", turnout_total);
     json.push_str(",\"valid\":");
     optional(&mut json, form.valid, count);
     json.push_str(",\"votes\":{");
@@ -46,6 +50,13 @@ fn optional<T>(json: &mut String, part: Option<T>, write: impl Fn(&mut String, T
     match part {
         Some(part) => write(json, part),
         None => json.push_str("null"),
+    }
+}
+
+fn lone_total(json: &mut String, before: &str, total: Option<u32>) {
+    if let Some(total) = total {
+        json.push_str(before);
+        count(json, total);
     }
 }
 
@@ -120,7 +131,7 @@ mod tests {
     use crate::ids::hex;
     use crate::tests::fixtures;
 
-    // Checks one of the three test vectors in `docs/reference/log.md`, which another program computed.
+    // Checks one of the test vectors in `docs/reference/log.md`, which another program computed.
     fn check(form: &Form, contest: &Contest, json: &str, digest: &str) {
         assert_eq!(canonical_json(form, contest), json);
         assert_eq!(hex(&form_digest(form, contest).0), digest);
@@ -156,6 +167,25 @@ mod tests {
             "\"turnout\":null,\"valid\":226,\"votes\":{\"100025\":103,\"100026\":104,\"100027\":19}}",
         );
         let digest = "0cfdf8c706c8d40741f15e68f8a25f5f41a1e0af4b975ec7a387ceac29c0fd85";
+        check(&form, &fixtures::contest(), json, digest);
+    }
+
+    #[test]
+    fn form_with_lone_totals_matches_digest_vector() {
+        let form = Form {
+            registered_total: Some(280),
+            turnout_total: Some(227),
+            votes: [103, 104, 19].into(),
+            valid: Some(226),
+            invalid: Some(1),
+            ..Form::default()
+        };
+        let json = concat!(
+            "{\"ballots\":null,\"disabled\":null,\"invalid\":1,\"registered\":null,\"registered_total\":280,",
+            "\"total\":null,\"turnout\":null,\"turnout_total\":227,\"valid\":226,",
+            "\"votes\":{\"100025\":103,\"100026\":104,\"100027\":19}}",
+        );
+        let digest = "6d717f6783d60c34bed4faac2f96aa6e322f993f04940b8e24d55f4d3f70a7c1";
         check(&form, &fixtures::contest(), json, digest);
     }
 

@@ -4,6 +4,9 @@
 
 use alloc::vec::Vec;
 
+/// From this feature level on, a form may have a lone total: see [`Form::lone_totals`].
+pub const LONE_TOTAL_LEVEL: u32 = 10;
+
 /// A line of the form that counts people: men, women and their sum, as written on paper.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct People {
@@ -48,6 +51,10 @@ pub struct Form {
     pub registered: Option<People>,
     /// I.B, voters who voted.
     pub turnout: Option<Turnout>,
+    /// The total of I.A, if men and women are not known. Ignored if `registered` is known.
+    pub registered_total: Option<u32>,
+    /// The total of I.B.4, if the rest of I.B is not known. Ignored if `turnout` is known.
+    pub turnout_total: Option<u32>,
     /// II, ballot papers.
     pub ballots: Option<Ballots>,
     /// III, voters with disabilities who voted.
@@ -67,7 +74,35 @@ impl Form {
         self.votes.iter().copied().map(u64::from).sum()
     }
 
-    /// Whether at least one part is not known.
+    /// The number of voters on the voter list (DPT), with or without men and women.
+    pub fn voter_list(&self) -> Option<u32> {
+        self.registered.map(|people| people.total).or(self.registered_total)
+    }
+
+    /// The number of voters who voted, as written in I.B.4, with or without the rest of I.B.
+    pub fn voted(&self) -> Option<u32> {
+        self.turnout.map(|turnout| turnout.total.total).or(self.turnout_total)
+    }
+
+    /// Valid and invalid votes together: the total as written, or else their sum if both are known.
+    pub fn votes_cast(&self) -> Option<u32> {
+        self.total.or_else(|| self.valid?.checked_add(self.invalid?))
+    }
+
+    /// The lone totals of I.A and I.B. A total is lone if it is the only known box of its part.
+    pub const fn lone_totals(&self) -> [Option<u32>; 2] {
+        [
+            if self.registered.is_none() { self.registered_total } else { None },
+            if self.turnout.is_none() { self.turnout_total } else { None },
+        ]
+    }
+
+    /// Whether the form needs [`LONE_TOTAL_LEVEL`].
+    pub const fn has_lone_total(&self) -> bool {
+        !matches!(self.lone_totals(), [None, None])
+    }
+
+    /// Whether at least one part is not known, or only its total is.
     pub const fn partial(&self) -> bool {
         self.registered.is_none()
             || self.turnout.is_none()
@@ -93,7 +128,7 @@ impl Form {
         .filter_map(|(missing, field)| missing.then_some(field))
     }
 
-    /// The form's lines that count people, omitting lines without values. Each line comes with the `Field` of its box
+    /// The form's lines that count people, omitting incomplete lines. Each line comes with the `Field` of its box
     /// for men. The next two field numbers are the boxes for women and for the total.
     pub fn people_rows(&self) -> impl Iterator<Item = (Field, People)> + use<> {
         [
@@ -124,8 +159,10 @@ impl Form {
         let sums = sums.into_iter().filter_map(|(field, count)| Some((field, count?)));
         let votes = self.votes.iter().enumerate();
         let votes = votes.filter_map(|(position, count)| Some((Field::votes(position)?, *count)));
-        before_ballots
-            .flat_map(columns)
+        let [registered_total, turnout_total] = self.lone_totals();
+        (registered_total.map(|count| (Field::REGISTERED_TOTAL, count)).into_iter())
+            .chain(before_ballots.flat_map(columns))
+            .chain(turnout_total.map(|count| (Field::TURNOUT_TOTAL, count)))
             .chain(ballots)
             .chain(after_ballots.flat_map(columns))
             .chain(sums)

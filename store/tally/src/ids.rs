@@ -28,6 +28,25 @@ pub struct SessionId(pub [u8; 16]);
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct RequestKey(pub [u8; 16]);
 
+/// One run of an import of forms. The importer chooses it at random.
+#[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
+pub struct ImportId(pub [u8; 8]);
+
+impl ImportId {
+    /// The length of its text, in lower-case hexadecimal digits.
+    pub const DIGITS: usize = 16;
+
+    pub fn parse(text: &str) -> Option<Self> {
+        parse_hex(text).map(Self)
+    }
+}
+
+impl fmt::Display for ImportId {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&hex(&self.0))
+    }
+}
+
 /// The first 16 bytes of a SHA-256 over a request's content. A retry has the same fingerprint.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Fingerprint(pub [u8; 16]);

@@ -1,6 +1,6 @@
 //! The sender of a command.
 
-use crate::ids::{AccountId, LogTime, SessionId};
+use crate::ids::{AccountId, ImportId, LogTime, SessionId};
 
 /// The sender of a command. Its rights are checked when the entry is applied, against the stored accounts and sessions.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -23,6 +23,12 @@ pub enum Principal {
         /// command is refused.
         sessions_after: LogTime,
     },
+    /// A session that writes for an import. It has the session's rights, and its events name the import.
+    Import {
+        account: AccountId,
+        session: SessionId,
+        import: ImportId,
+    },
 }
 
 impl Principal {
@@ -30,8 +36,14 @@ impl Principal {
     pub const fn account(self) -> AccountId {
         match self {
             Self::System | Self::Operator => AccountId::SYSTEM,
-            Self::Session { account, .. } | Self::Sms { account, .. } => account,
+            Self::Session { account, .. } | Self::Sms { account, .. } | Self::Import { account, .. } => {
+                account
+            }
             Self::Public => AccountId::PUBLIC,
         }
+    }
+
+    pub const fn import(self) -> Option<ImportId> {
+        if let Self::Import { import, .. } = self { Some(import) } else { None }
     }
 }

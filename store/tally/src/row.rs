@@ -11,7 +11,9 @@ use crate::complaint::{Complaint, Complaints};
 use crate::contest::Contest;
 use crate::earlier::EarlierResult;
 use crate::epoch::EpochRecord;
-use crate::ids::{AccountId, AttachmentId, ContestId, Fingerprint, LogTime, NodeId, RequestKey, SessionId};
+use crate::ids::{
+    AccountId, AttachmentId, ContestId, Fingerprint, ImportId, LogTime, NodeId, RequestKey, SessionId,
+};
 use crate::log::{FeedPosition, LogNode, LogState, Signatures};
 use crate::neighbourhood::Neighbourhood;
 use crate::outcome::Outcome;
@@ -62,7 +64,7 @@ pub enum RowKey {
     SeatPlan(ContestId),
     /// A change of master data, keyed by log index and item. From feature level 4 on.
     Amendment(Subject, u64, u16),
-    /// The form of a withdrawn station. Exists from feature level 4 on.
+    /// The form of a withdrawn station, or a first report that was undone. Exists from feature level 4 on.
     SetAside(ContestId, StationCode),
     /// An earlier election's result in a region. This key exists from feature level 5 on.
     EarlierResult(ContestId, RegionCode),
@@ -74,6 +76,8 @@ pub enum RowKey {
     Signatures,
     /// The setting for where attachments are stored. This key exists from feature level 9 on.
     Storage,
+    /// The log entry at this index has events of this import. This key exists from feature level 10 on.
+    Import(ImportId, u64),
 }
 
 /// A map of rows. It iterates in insertion order, so results do not depend on the hasher. A sorted map is too slow: it
@@ -111,13 +115,15 @@ pub enum Row {
     Node(NodeRelease),
     SeatPlan(SeatPlan),
     Amendment(AmendmentRecord),
-    /// The form of a withdrawn station, kept so that it can be restored.
+    /// A form that is out of the count. A restored station gets it back, unless it was undone.
     SetAside(Tally),
     EarlierResult(EarlierResult),
     Log(LogState),
     LogNode(LogNode),
     Signatures(Arc<Signatures>),
     Storage(StorageChoice),
+    /// The account that ran the import.
+    Import(AccountId),
 }
 
 /// The release that a node runs, recorded when it first started with that release.

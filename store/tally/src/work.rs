@@ -8,7 +8,7 @@ use crate::audit::AuditEvent;
 use crate::flag::Flag;
 use crate::form::Form;
 use crate::row::Row;
-use crate::station::Event;
+use crate::station::{Event, ImportMark};
 use crate::units::to_u64;
 
 pub const BUDGET_LEVEL: u32 = 10;
@@ -42,9 +42,14 @@ pub(crate) fn of_row(row: &Row) -> u64 {
 }
 
 pub(crate) fn of_event(event: &Event) -> u64 {
-    let forms: usize = event.form.iter().chain(&event.reading).map(form_bytes).sum();
+    let forms: usize = event.form.iter().chain(event.reading.as_deref()).map(form_bytes).sum();
     let reason = event.reason.as_deref().map_or(0, str::len);
-    ROW_WORK + to_u64(forms + flags_bytes(&event.flags) + reason + 32 * event.attachments.len())
+    let before = if let Some(ImportMark::Write { before: Some(before), .. }) = &event.import {
+        ROW_WORK + to_u64(form_bytes(&before.form) + flags_bytes(&before.flags))
+    } else {
+        0
+    };
+    ROW_WORK + before + to_u64(forms + flags_bytes(&event.flags) + reason + 32 * event.attachments.len())
 }
 
 /// The work of changing the sums above one form. It counts two rows, because forms share the sums of larger regions.

@@ -139,6 +139,8 @@ proptest! {
             if !model.ledger().master_data.clearing() {
                 prop_assert_eq!(view.catalog(), &catalog(model.rows()));
             }
+            machine.check_party_totals().unwrap();
+            prop_assert_eq!(machine.party_totals_checks().rebuilds, 0);
         }
         let (_, (_log, at_once)) = memory();
         at_once.apply(entries(1, &all)).unwrap();

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use store::codec::encode_row;
 use store::engine::{Batch, Engine as _};
-use store::{Machine, MemoryEngine, Options, View, open_on};
+use store::{Dirty, Machine, MemoryDisk, MemoryEngine, Options, PartyTotalsChecks, View, open_on};
 use tally::aggregate::Aggregate;
 use tally::command::{Command, FormStep, Item, StationDefinition};
 use tally::contest::{Contest, ContestOption};
@@ -12,7 +12,7 @@ use tally::ids::ContestId;
 use tally::query::StateQueries as _;
 use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
-use tally::station::StationKind;
+use tally::station::{StationKind, Submission};
 
 use crate::fixture::{STATIONS, apply, form, founded, founding, memory, proposal, station, submission};
 
@@ -128,6 +128,8 @@ proptest! {
             for region in (0..3).flat_map(|number| station(number).village().ancestry()) {
                 recount(&machine.view(), region);
             }
+            machine.check_party_totals().unwrap();
+            assert_eq!(machine.party_totals_checks().rebuilds, 0);
         }
         let maintained = machine.view().catalog().clone();
         let (_, (_log, at_once)) = memory();
@@ -168,11 +170,18 @@ fn catalog_update_fails_on_sum_underflow() {
     assert_eq!(catalog.update(&key, Some(&row), None), Err(SumUnderflow));
 }
 
-#[test]
-fn catalog_is_rebuilt_after_a_sum_underflow() {
-    let report = |name, number| {
-        FormStep::Report { submission: submission(form([10, 40, 7], 1)) }.on(id(name), station(number))
-    };
+/// A form that no rule holds: its voters are close to the register's, and it shares no photo with another.
+fn counted(votes: [u32; 3]) -> Submission {
+    Submission { attachments: Vec::new(), ..submission(form(votes, 180)) }
+}
+
+fn report(contest: &str, number: u64) -> Command {
+    FormStep::Report { submission: counted([10, 40, 7]) }.on(id(contest), station(number))
+}
+
+/// A machine at index 8, with one form in each of two constituencies. After its party totals were loaded, `change` has
+/// altered the stored national sums of the first constituency.
+fn with_changed_sums(change: fn(&mut Aggregate)) -> (MemoryDisk, Machine<MemoryEngine>) {
     let (disk, (log, machine)) = founded();
     run(&machine, 5, Command::DefineContest(contest(0)));
     run(&machine, 6, Command::DefineContest(contest(1)));
@@ -181,22 +190,72 @@ fn catalog_is_rebuilt_after_a_sum_underflow() {
     machine.flush().unwrap();
     drop((log, machine));
 
-    // Restart, so that the contest's sums are not cached. Then corrupt the stored sums, so that they claim five forms.
-    // This contradicts the `Catalog`, which counts only two forms in the whole election.
+    // Restart, so that the contest's sums are not cached.
     let (_log, machine) = open_on(&disk, None, Options::default()).unwrap();
     let contest = id("pdpr-1");
     let nation = RegionCode::NATION;
-    let sums = machine.view().aggregate(&contest, nation).unwrap().unwrap();
+    let mut sums = machine.view().aggregate(&contest, nation).unwrap().unwrap();
+    change(&mut sums);
     let key = [&[0x19][..], &contest.bytes()[..], &[nation.level().number()], &nation.number().to_be_bytes()]
         .concat();
     let mut batch = Batch::new();
-    batch.put(key, encode_row(&Row::Aggregate(Aggregate { reported: 5, ..sums })));
+    batch.put(key, encode_row(&Row::Aggregate(sums)));
     disk.database("state-000001").unwrap().write(&batch).unwrap();
+    (disk, machine)
+}
 
-    run(&machine, 9, report("pdpr-1", 3));
-    let view = machine.view();
+fn national_sums(machine: &Machine<MemoryEngine>) -> Aggregate {
+    let (view, nation) = (machine.view(), RegionCode::NATION);
     let election = view.catalog().election(&id("pdpr")).unwrap();
-    let sums = election.aggregate(nation, |contest| view.aggregate(contest, nation)).unwrap().unwrap();
+    election.aggregate(nation, |contest| view.aggregate(contest, nation)).unwrap().unwrap()
+}
+
+#[test]
+fn catalog_is_rebuilt_after_a_sum_underflow() {
+    // Five forms contradict the `Catalog`, which counts only two forms in the whole election.
+    let (_disk, machine) = with_changed_sums(|sums| sums.reported = 5);
+    run(&machine, 9, report("pdpr-1", 3));
     // Six forms in `pdpr-1` and one in `pdpr-2`. Clamping the sum at zero instead of rebuilding it would give 6.
-    assert_eq!(sums.reported, 6 + 1);
+    assert_eq!(national_sums(&machine).reported, 6 + 1);
+    assert_eq!(machine.party_totals_checks().rebuilds, 1);
+}
+
+#[test]
+fn check_rebuilds_and_counts_party_totals_that_differ_from_the_stored_sums() {
+    let (_disk, machine) = with_changed_sums(|sums| sums.totals.votes[2] += 1);
+    run(&machine, 9, report("pdpr-1", 3));
+    assert_eq!(national_sums(&machine).totals.votes, [100, 64, 7]);
+    machine.take_dirty();
+    machine.check_party_totals().unwrap();
+    assert_eq!(national_sums(&machine).totals.votes, [100, 65, 7]);
+    assert_eq!(machine.take_dirty(), Dirty::All);
+
+    run(&machine, 10, report("pdpr-2", 4));
+    machine.check_party_totals().unwrap();
+    assert_eq!(national_sums(&machine).totals.votes, [100, 115, 14]);
+    assert_eq!(machine.party_totals_checks(), PartyTotalsChecks { checks: 2, rebuilds: 1 });
+}
+
+#[test]
+fn checks_beside_writes_and_flushes_rebuild_nothing() {
+    let (_, (_log, machine)) = founded();
+    run(&machine, 5, Command::DefineContest(contest(0)));
+    run(&machine, 6, report("pdpr-1", 0));
+    std::thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            for revision in 1..200 {
+                let submission = counted([10, revision % 50, 7]);
+                let correction = FormStep::Correct { revision, submission }.on(id("pdpr-1"), station(0));
+                run(&machine, u64::from(revision) + 6, correction);
+                if revision % 16 == 0 {
+                    machine.flush().unwrap();
+                }
+            }
+        });
+        while !writer.is_finished() {
+            machine.check_party_totals().unwrap();
+        }
+    });
+    assert_eq!(national_sums(&machine).totals.votes, [10 + 49, 7]);
+    assert_eq!(machine.party_totals_checks().rebuilds, 0);
 }

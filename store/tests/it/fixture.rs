@@ -146,6 +146,8 @@ pub(crate) fn form(votes: [u32; 3], invalid: u32) -> Form {
     Form {
         registered: Some(half),
         turnout: Some(Turnout { dpt: half, dptb: none, dpk: none, total: half }),
+        registered_total: None,
+        turnout_total: None,
         ballots: Some(Ballots { received: total, used: total, returned: 0, unused: 0 }),
         disabled: Some(none),
         votes: votes.to_vec(),

@@ -213,6 +213,21 @@ fn bucket_identity_matches_golden_bytes() {
 }
 
 #[test]
+fn lone_totals_match_golden_bytes() {
+    let item = |(registered_total, turnout_total)| {
+        let form =
+            tally::form::Form { registered_total, turnout_total, votes: vec![7], ..Default::default() };
+        let step = tally::command::FormStep::Review { revision: 1, form };
+        Item {
+            request: None,
+            command: step.on(tally::sample::ppwp(), tally::sample::station("1101012001001")),
+        }
+    };
+    let totals = [(Some(280), None), (None, Some(0)), (Some(5), Some(4))];
+    golden_values("lone-totals-v1", &[proposal(1, totals.map(item).into())], &[], &[]);
+}
+
+#[test]
 fn ledger_after_rehearsal_matches_golden_bytes() {
     let mut ledger = tally::row::Ledger { level: 9, ..Default::default() };
     ledger.master_data.rehearsal_ended_at = Some(LogTime(300));
@@ -277,4 +292,37 @@ fn witness_and_key_audit_events_match_golden_bytes() {
         (RowKey::Audit(90, 1, 0), Row::Audit(AuditRecord { at: LogTime(5), actor: Actor::Operator, event }))
     });
     golden_values("audited-keys-v1", &[], &[], &rows);
+}
+
+#[test]
+fn import_and_its_undo_match_golden_bytes() {
+    use tally::command::FormStep;
+    use tally::sample::{ADMIN, Country, STATIONS, World, importer, item, ppwp, station};
+    let on_form = |step: FormStep| vec![item(step.on(ppwp(), station(STATIONS[0])))];
+    let submission = |votes: u32| tally::station::Submission {
+        form: tally::form::Form { votes: vec![votes, 60, 30], ..Default::default() },
+        reason: Some("dari berkas".to_owned()),
+        ..Default::default()
+    };
+    let undo =
+        |number| FormStep::Undo { import: tally::ids::ImportId([number; 8]), reason: "keliru".to_owned() };
+    let steps = [
+        (importer(1), FormStep::Report { submission: submission(100) }),
+        (importer(2), FormStep::Correct { revision: 1, submission: submission(101) }),
+        (ADMIN, undo(2)),
+        (ADMIN, undo(1)),
+    ];
+    let mut world = World::founded(&Country::default());
+    for level in 2..=tally::station::IMPORT_LEVEL {
+        world.entry(tally::command::Principal::Operator, vec![item(Command::RaiseLevel { level })]);
+    }
+    let proposals = steps.map(|(principal, step)| {
+        world.entry(principal, on_form(step.clone()));
+        tally::sample::proposal(principal, 1, on_form(step))
+    });
+    let rows =
+        world.model.rows().iter().filter(|(key, _)| matches!(key, RowKey::Event(..) | RowKey::Import(..)));
+    let rows: Vec<_> = rows.map(|(key, row)| (key.clone(), row.clone())).collect();
+    assert_eq!(rows.len(), 6);
+    golden_values("import-undo-v1", &proposals, &[], &rows);
 }

@@ -77,6 +77,7 @@ fn check_rows<E: Engine>(machine: &Machine<E>, model: &Model) {
             | RowKey::LogNode(..)
             | RowKey::Signatures
             | RowKey::Storage
+            | RowKey::Import(..)
             | RowKey::SetAside(..) => view.range(key, key, 1).unwrap().pop().map(|(_, row)| row),
         };
         assert_eq!(found.as_ref(), Some(expected), "{key:?}");

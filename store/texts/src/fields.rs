@@ -96,6 +96,7 @@ catalog! {
     option_unknown(): "Pilihan ini tidak ada di surat suara.", "This option is not on the ballot.";
     options_differ(): "Harus ada tepat satu angka untuk setiap pilihan.", "Give exactly one number for each option.";
     count_too_large(most): "Kotak ini paling besar {most} (R03).", "This box holds at most {most} (R03).";
+    total_beside_part(part): "Hanya boleh ada jika {part} null.", "Allowed only if {part} is null.";
     part_missing(): "Bagian ini harus diisi.", "This part must be filled in.";
     count_kind_unknown(): "Jenis penghitungan ini tidak dikenal.", "This kind of count is unknown.";
     reason_too_long(): "Alasan paling panjang 2.000 bita.", "A reason has at most 2,000 bytes.";

@@ -13,6 +13,8 @@ catalog! {
         "The seat estimate is off for this council.";
     request_unknown(): "Tidak ada permintaan dengan kunci ini dari akun itu. Kunci disimpan paling sedikit 48 jam.",
         "That account sent no request with this key. Keys are kept for at least 48 hours.";
+    import_unknown(): "Tidak ada formulir dari impor ini. Periksa pengenalnya; mungkin juga impor itu tidak menyimpan apa pun.",
+        "No form is from this import. Check the identifier; the import may also have stored nothing.";
     history_replaced(epoch): "Riwayat sekarang bernomor {epoch}; mulailah dari 0.",
         "The history now has the number {epoch}; start from 0.";
 

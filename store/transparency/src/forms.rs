@@ -10,7 +10,7 @@ use tally::form::{Ballots, Form, People, Turnout};
 use tally::ids::{ContestId, FormDigest};
 use tlog::tile::{Tile, TileKind};
 
-use crate::encoding::{put_varint, take, take_varint};
+use crate::encoding::{put_varint, take_varint};
 
 /// The path of the forms file for an entry bundle, such as `forms/x001/234.p/17`.
 pub fn path(entries: Tile) -> String {
@@ -23,7 +23,8 @@ pub fn parse_path(path: &str) -> Option<Tile> {
 
 /// Encodes a form as one item of a bundle of forms.
 pub fn encode(form: &Form) -> Vec<u8> {
-    let Form { registered, turnout, ballots, disabled, valid, invalid, total, votes } = form;
+    let Form { registered, turnout, ballots, disabled, valid, invalid, total, votes, .. } = form;
+    let [registered_total, turnout_total] = form.lone_totals();
     let parts = [
         registered.is_some(),
         turnout.is_some(),
@@ -32,10 +33,13 @@ pub fn encode(form: &Form) -> Vec<u8> {
         valid.is_some(),
         invalid.is_some(),
         total.is_some(),
+        registered_total.is_some(),
+        turnout_total.is_some(),
     ];
     let mut bytes = Vec::with_capacity(votes.len() + 64);
-    bytes.push(parts.into_iter().rev().fold(0, |known, part| known << 1 | u8::from(part)));
-    // `boxes` yields the form's numbers in the order of `parts`, followed by the votes.
+    put_varint(&mut bytes, parts.into_iter().rev().fold(0, |known, part| known << 1 | u64::from(part)));
+    // `boxes` yields the form's numbers in the order of `parts`, followed by the votes. A lone total takes the place
+    // of its part.
     form.boxes().for_each(|(_, number)| put_varint(&mut bytes, number.into()));
     bytes
 }
@@ -64,11 +68,16 @@ fn ballots(bytes: &mut &[u8]) -> Option<Ballots> {
 /// The inverse of [`encode`]; `None` for any other bytes.
 pub fn decode(mut bytes: &[u8]) -> Option<Form> {
     let rest = &mut bytes;
-    let [known @ 0..0x80] = take(rest)? else { return None };
-    let has = |bit: u8| known & bit != 0;
+    let known = take_varint(rest)?;
+    let has = |bit: u64| known & bit != 0;
+    if known >= 512 || (has(1) && has(128)) || (has(2) && has(256)) {
+        return None;
+    }
     let mut form = Form {
         registered: if has(1) { Some(people(rest)?) } else { None },
+        registered_total: if has(128) { Some(count(rest)?) } else { None },
         turnout: if has(2) { Some(turnout(rest)?) } else { None },
+        turnout_total: if has(256) { Some(count(rest)?) } else { None },
         ballots: if has(4) { Some(ballots(rest)?) } else { None },
         disabled: if has(8) { Some(people(rest)?) } else { None },
         valid: if has(16) { Some(count(rest)?) } else { None },

@@ -41,9 +41,9 @@ async function amend(stage, action) {
   return answer.body.changed;
 }
 
-async function report(stage, station) {
+async function report(stage, station, parts = {}) {
   const [token, headers] = [await stage.token(0, stage.admin), { "if-none-match": "*", "idempotency-key": crypto.randomUUID() }];
-  const body = { form: numbers({ 100025: 50 + Number(station.slice(-3)), 100026: 70, 100027: 30 }) };
+  const body = { form: { ...numbers({ 100025: 50 + Number(station.slice(-3)), 100026: 70, 100027: 30 }), ...parts } };
   equal((await stage.call(0, "PUT", `/api/v1/tallies/ppwp/${station}`, { token, headers, body })).status, 201, station);
 }
 
@@ -154,7 +154,7 @@ async function forgedResponsesAreDetected(stage) {
   const reader = await stage.reader(PHONE);
   const page = `**${proofPage(stage)}`;
   const lies = [
-    [page, flipped('class="count big">'), "Angka formulir"], [page, flipped("Suara sah</dt><dd>"), "Penjumlahan"], [page, flipped("\ntable .{60}"), "Penjumlahan"],
+    [page, flipped('class="count big">'), "Angka formulir"], [page, flipped("Suara semua peserta</dt><dd>"), "Penjumlahan"], [page, flipped("\ntable .{60}"), "Penjumlahan"],
     [page, flipped("SHA-256</dt><dd><code>"), "Sidik foto"], [page, flipped('berkas-baris"[^<]*?\nindex \\d+\n'), "Tempat formulir"],
     [page, flipped('berkas-baris"[^<]*?\n\u2014 \\S+ .{20}'), "Segel catatan"], ["**/log/witnesses", flipped("\u2014 kampus.example .{30}"), "Tanda tangan saksi luar"],
     ["**/log/checkpoint", flipped("\ntime \\d{9}"), "Kunci penyelenggara"],
@@ -187,6 +187,16 @@ async function aBrowserSaysWhatItCouldNotCheck(stage) {
   }
 }
 
+async function loneTotalsAreVerified(stage) {
+  const address = `/tps/${stage.stations[5]}/ppwp/periksa`;
+  const voted = numbers({ 100025: 50 + Number(stage.stations[5].slice(-3)), 100026: 70, 100027: 30 }).total;
+  await report(stage, stage.stations[5], { registered: null, registered_total: 250, turnout: null, turnout_total: voted });
+  await until("totals with that form", async () => (await file(stage, address)).includes("berkas-jumlah"));
+  const reader = await stage.reader(PHONE);
+  await says(reader, address, GOOD, "Angka di halaman ini sama", "ikut dijumlahkan");
+  await reader.close();
+}
+
 /** After two of three keys are replaced, an old receipt gets a new proof, and a phone that missed the change asks its owner. */
 async function replacedKeysKeepReceiptsValid(stage) {
   const address = stage.scanned.pathname + stage.scanned.hash;
@@ -204,5 +214,5 @@ async function replacedKeysKeepReceiptsValid(stage) {
 
 export const cases = {
   aNewLogIsAnnounced, aReceiptGetsItsProof, aWitnessCosigns, aScannedReceiptIsVerified, aStationIsVerified, forgedResponsesAreDetected, aBrowserSaysWhatItCouldNotCheck,
-  replacedKeysKeepReceiptsValid,
+  loneTotalsAreVerified, replacedKeysKeepReceiptsValid,
 };

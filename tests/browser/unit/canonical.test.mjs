@@ -14,7 +14,7 @@ test("the digest agrees with the published test vectors", async () => {
   const text = readFileSync(new URL("../../../docs/reference/log.md", import.meta.url), "utf8");
   const forms = [...text.matchAll(/^ *(\{"ballots.*\})$/gm)].map((match) => match[1]);
   const digests = [...text.matchAll(/^ *`([0-9a-f]{64})`$/gm)].map((match) => match[1]);
-  assert.equal(forms.length, 3);
+  assert.equal(forms.length, 4);
   for (const [place, form] of forms.entries()) {
     assert.equal(canonical(JSON.parse(form)), form);
     assert.equal(await digestOf(JSON.parse(form)), digests[place]);

@@ -37,14 +37,16 @@ test("a region shows the chosen ballot if it has it, else its first", () => {
 });
 
 test("a region's sheet has its progress, sums, children and page", () => {
-  const children = [{ code: "317501", name: "MATRAMAN", version: 1, progress: { ...PROGRESS, reported: 4 }, totals: TOTALS }];
+  const children = [{ code: "317501", name: "MATRAMAN", version: 1, progress: { ...PROGRESS, reported: 4, held: 0 }, totals: TOTALS }];
   const body = { contest: "ppwp", region: { code: "3175", name: "KOTA JAKARTA TIMUR", level: "regency", path: [{ code: "0", name: "INDONESIA" }, { code: "31", name: "DKI JAKARTA" }] },
     as_of: { index: 456789, at: "2024-02-14T08:50:03Z", version: 1234 }, progress: PROGRESS, totals: TOTALS, children, next_poll_ms: 9000 };
   const sheet = regionSheet(body, PPWP, []);
   assert.deepEqual([sheet.at, sheet.version, sheet.index, sheet.address, sheet.pollMs], ["14 Februari 2024 15.50.03 WIB", "versi 1.234", "indeks 456.789", "/ppwp/3175", 9000]);
-  assert.deepEqual([sheet.counted.text, sheet.counted.share.text, sheet.marks], ["3 dari 4", "75,00%", [{ kind: "held", text: "1 ditahan, tidak dijumlahkan" }]]);
+  assert.deepEqual([sheet.counted.text, sheet.counted.share.text, sheet.marks], ["2 dari 4", "50,00%", [{ kind: "held", text: "1 ditahan, tidak dijumlahkan" }]]);
   assert.deepEqual(sheet.sums.map(([, count]) => count), ["90", "10", "110", "110"]);
   assert.equal(sheet.children[0].counted.whole, true);
+  const older = regionSheet({ ...body, progress: { ...PROGRESS, partial: 1 } }, PPWP, []);
+  assert.deepEqual(older.sums.map(([, count]) => count), Array(4).fill("\u2013"), "a node of 0.4.0 gives no bases");
 });
 
 test("a station's sheet has its state; a station without a form has no rows", () => {

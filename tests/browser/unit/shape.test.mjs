@@ -19,6 +19,12 @@ test("unknown parts of a form leave their boxes empty", () => {
   assert.equal(values["/total"], boxes()["/total"]);
 });
 
+test("a lone total fills its box, and leaves men and women empty", () => {
+  const values = valuesOf({ ...FORM, registered: null, registered_total: 280, turnout: null, turnout_total: 0 }, CONTEST);
+  const filled = Object.entries(values).filter(([pointer]) => /^\/(registered|turnout)/.test(pointer));
+  assert.deepEqual(filled, [["/registered/total", "280"], ["/turnout/total/total", "0"]]);
+});
+
 test("candidates are grouped by party, and pairs are not", () => {
   const option = (id, party) => ({ id, name: id, order: 1, color: null, party });
   const groups = (options) => partsOf({ ...CONTEST, options })[3].groups.map((group) => [group.title, group.rows.length]);

@@ -1,8 +1,11 @@
 //! A general election on a real cluster, loaded from the example tables of `docs/contests`.
 
 mod decisions;
+mod derived;
+mod holders;
 mod loading;
 mod reading;
+mod rules;
 mod sirekap;
 
 use std::fmt::Write as _;

@@ -42,7 +42,7 @@ async fn counted(cluster: &Cluster, region: &str) -> Value {
         let lead = votes("100025") - votes("100026");
         let lead =
             if lead < 1_000 { lead.to_string() } else { format!("{}.{:03}", lead / 1_000, lead % 1_000) };
-        cluster.shows(0, "/tren/ppwp/0", &format!("unggul {lead} suara dari PASANGAN 2")).await;
+        cluster.shows(0, "/tren/ppwp/0", &format!("selisih {lead} suara (")).await;
     }
     json!([progress["stations"], progress["reported"], progress["held"], page["totals"]["votes"]["100025"]])
 }

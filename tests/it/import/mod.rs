@@ -3,10 +3,16 @@
 
 mod amendments;
 mod budget;
+mod candidates;
 mod corrections;
+mod dry_runs;
+mod lone_totals;
 mod master_data;
 mod names;
 mod repeated_votes;
+mod statements;
+mod tables;
+mod undo;
 
 use std::path::Path;
 
@@ -55,7 +61,11 @@ fn table() -> String {
 /// `rakit import VERB FILE --json`.
 async fn run(cluster: &Cluster, verb: &str, file: &Path, more: &[&str]) -> CommandOutput {
     let mut arguments = vec!["import", verb, file.to_str().unwrap()];
-    arguments.extend(if verb == "tallies" { &["--contest", CONTEST][..] } else { &[] });
+    arguments.extend(if verb == "tallies" && !more.contains(&"--contest") {
+        &["--contest", CONTEST][..]
+    } else {
+        &[]
+    });
     arguments.extend(more);
     cluster.rakit_json(&arguments).await
 }

@@ -34,8 +34,10 @@ async fn revote_replaces_the_form_and_is_labelled_in_pages_and_exports() {
         let summary = load(&cluster, "tallies", text, &["--corrections"]).await.expect_code(0).json();
         assert_eq!(summary["changes"][0]["column"], "count_kind", "only the kind differs: {summary}");
     }
-    let corrected = format!("{VOTES}\n{STATION},51,40,28\n");
-    load(&cluster, "tallies", &corrected, &["--corrections"]).await.expect_code(0);
+    let corrected = format!("{VOTES},psu\n{STATION},51,40,28,PSU\n");
+    load(&cluster, "tallies", &corrected, &["--corrections", "--repeated-count", "correction"])
+        .await
+        .expect_code(0);
     let village = "31/3101/310101/3101011001";
     for (path, text) in [
         (format!("/api/v1/stations/{STATION}/ppwp"), r#""count_kind":"revote"}"#),
@@ -44,7 +46,10 @@ async fn revote_replaces_the_form_and_is_labelled_in_pages_and_exports() {
         (format!("/pemilu/hhcw/ppwp/{village}.json"), r#""psu":"Pemungutan Suara Ulang""#),
         (format!("/pemilu/hhcw/ppwp/{village}/{STATION}.json"), r#""psu":"Pemungutan Suara Ulang""#),
         ("/api/v1/exports/ppwp/0.csv".to_owned(), ",51,40,28,,,,ppwp,revote\r"),
-        ("/api/v1/exports/ppwp/0.people.csv".to_owned(), ";ppwp;Pemungutan Suara Ulang\r"),
+        (
+            "/api/v1/exports/ppwp/0.people.csv".to_owned(),
+            ";ppwp;Pemungutan Suara Ulang;Hasil sementara, bukan hasil resmi.\r",
+        ),
         ("/api/v1/exports/ppwp/0.json".to_owned(), r#""count_kind":"revote""#),
         ("/api/v1/exports/ppwp/3101011001.cdf.json".to_owned(), "TPS 001 (Pemungutan Suara Ulang)."),
     ] {
@@ -63,6 +68,50 @@ async fn revote_replaces_the_form_and_is_labelled_in_pages_and_exports() {
     let unmarked = json!({"form": form().await["form"], "reason": "salah pilih", "count_kind": "unmarked"});
     cluster.admin(0).await.put(STATION, 5, &unmarked).await.expect_status(200);
     assert_eq!(form().await["count_kind"], Value::Null);
+}
+
+#[tokio::test]
+async fn revote_stands_against_older_files_and_changes_only_with_the_flag() {
+    const OTHER: &str = "3101011001002";
+    let cluster = Cluster::single_with_register().await;
+    let import = async |rows: &str, repeated: &[&str]| {
+        let flags = [&["--corrections"], repeated].concat();
+        load(&cluster, "tallies", &format!("{VOTES},psu\n{rows}\n"), &flags).await
+    };
+    let stored = async |station: &str| {
+        let page = read(&cluster, &format!("stations/{station}/ppwp")).await;
+        let marks =
+            page["history"].as_array().unwrap().iter().filter(|entry| entry["count_kind"] == "revote");
+        (page["form"]["votes"]["100025"].as_u64().unwrap(), marks.count())
+    };
+    let (correction, new) = (["--repeated-count", "correction"], ["--repeated-count", "new"]);
+    import(&format!("{STATION},100,50,20,"), &[]).await.expect_code(0);
+    let export =
+        cluster.shows(0, "/api/v1/exports/ppwp/0.csv", ",100,50,20,").await.replace(",100,50,", ",102,50,");
+    import(&format!("{STATION},60,80,10,PSU\n{OTHER},60,80,10,PSU"), &[]).await.expect_code(0);
+    for flags in [&[][..], &correction, &new] {
+        let old = import(&format!("{STATION},101,50,20,\n{OTHER},100,50,20,"), flags).await.expect_code(1);
+        assert!(old.json()["refused"] == 2 && old.stderr.contains("has no mark"), "{old:?}");
+    }
+    load(&cluster, "tallies", &export, &["--corrections"]).await.expect_code(1);
+    assert_eq!([stored(STATION).await, stored(OTHER).await], [(60, 1); 2]);
+
+    for (row, flags, code, expected) in [
+        ("60,80,10,", &[][..], 0, (60, 1)),
+        ("61,80,10,PSU", &[], 1, (60, 1)),
+        ("61,80,10,HSU", &[], 1, (60, 1)),
+        ("61,80,10,PSU", &correction, 0, (61, 1)),
+        ("60,80,10,PSU", &[], 1, (61, 1)),
+        ("60,80,10,PSU", &new, 1, (61, 1)),
+        ("70,70,10,PSU", &new, 0, (70, 2)),
+        ("70,70,10,PSU", &new, 0, (70, 2)),
+        ("61,80,10,PSU", &[], 1, (70, 2)),
+        ("61,80,10,PSU", &correction, 1, (70, 2)),
+        ("61,80,10,PSU", &new, 1, (70, 2)),
+    ] {
+        import(&format!("{STATION},{row}"), flags).await.expect_code(code);
+        assert_eq!(stored(STATION).await, expected, "{row} {flags:?}");
+    }
 }
 
 #[tokio::test]

@@ -147,6 +147,9 @@ const OF_OTHER_FILES: &[Forgery] = &[
     ("longer bar", "total", |site| {
         site.replace(HTML, "<rect class=\"edge\" width=\"", "<rect class=\"edge\" width=\"1")
     }),
+    ("rule claimed as met", "total", |site| {
+        site.replace(HTML, "Angka ini hanya sebagian dari suara yang menentukan.", "Syarat itu terpenuhi.")
+    }),
     ("columns shifted", "total", |site| site.replace(HTML, "</a></th><td", "</a></th><td></td><td")),
     ("link preview", "total", |site| site.replace(HTML, "PASANGAN 2: ", "PASANGAN 2: 1")),
     ("added text", "ambiguous", |site| site.replace(HTML, "</h1>", "</h1><p>PASANGAN 2: 99 %</p>")),

@@ -4,27 +4,12 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 use tests::files::{files_below, text};
+use tests::random::Random;
 
 use super::sample_site::{SampleSite, gzip};
 
 const SEED: u64 = 0x2024_0214;
 const EDITS: usize = 100;
-
-/// A xorshift pseudo-random number generator.
-struct Random(u64);
-
-impl Random {
-    fn below(&mut self, limit: usize) -> usize {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        usize::try_from(self.0 % u64::try_from(limit).unwrap()).unwrap()
-    }
-
-    fn pick<'i, T>(&mut self, items: &'i [T]) -> &'i T {
-        &items[self.below(items.len())]
-    }
-}
 
 /// Returns a JSON pointer to each number in `value`.
 fn numbers(value: &Value, pointer: &str) -> Vec<String> {

@@ -79,8 +79,8 @@ impl Sheet {
     /// The numbers that the HTML page shows.
     pub(super) fn as_on_the_page(&self) -> Vec<u64> {
         let (votes, rest) = self.own.numbers.split_at(OPTIONS.len());
-        // `rest[5]` is the number of stations, and `rest[6]` is the number of stations that have reported.
-        [votes, &[rest[6], rest[5]]].concat()
+        // `rest[5]` is the number of stations, `rest[6]` that of their forms, and `rest[7]` that of the held ones.
+        [votes, &[rest[6] - rest[7], rest[5]]].concat()
     }
 }
 

@@ -4,6 +4,7 @@
 //! Clock, randomness and sockets come from the [`Transport`].
 
 mod calls;
+mod dry_run;
 mod retry;
 mod transport;
 

@@ -26,8 +26,10 @@ body! {
             optional().list_of(1..=AMENDMENTS_MAX, amendment, texts::amendment_count_wrong()),
     }
 
-    fn build(body) -> Option<(String, Vec<Amendment>)> {
-        Some((reason?, amendments))
+    fn build(body) -> Option<Vec<(Amendment, String)>> {
+        let reason = reason?;
+        let with_reason = |(amendment, own): (_, Option<String>)| (amendment, own.unwrap_or_else(|| reason.clone()));
+        Some(amendments.into_iter().map(with_reason).collect())
     }
 }
 
@@ -59,6 +61,9 @@ pub enum AmendmentEntry {
         contest: String,
         /// Its identifier.
         option: String,
+        /// Its public reason, if that differs from the request's.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        reason: Option<String>,
     },
     /// Undoes a disqualification.
     ReinstateOption {
@@ -178,7 +183,7 @@ const ACTIONS: [Action; 12] = [
         Some(Amendment::RetireContest { contest: contest_id(entry)?, successor })
     }),
     ("restore_contest", &["contest"], |entry| contest_id(entry).map(Amendment::RestoreContest)),
-    ("disqualify_option", &["contest", "option"], |entry| set_disqualified(entry, true)),
+    ("disqualify_option", &["contest", "option", "reason"], |entry| set_disqualified(entry, true)),
     ("reinstate_option", &["contest", "option"], |entry| set_disqualified(entry, false)),
     ("withdraw_station", &["station", "merged_into"], |entry| {
         let merged_into = entry.get("merged_into").optional().station();
@@ -207,11 +212,13 @@ fn set_disqualified(entry: &BodyField<'_>, disqualified: bool) -> Option<Amendme
     Some(Amendment::SetDisqualified { contest: contest_id(entry)?, option: option?, disqualified })
 }
 
-fn amendment(entry: &BodyField<'_>) -> Option<Amendment> {
+/// An amendment, and its own reason if it has one.
+fn amendment(entry: &BodyField<'_>) -> Option<(Amendment, Option<String>)> {
     entry.map()?;
     let action = |text: &str| ACTIONS.into_iter().find(|(name, ..)| *name == text);
     let detail = texts::not_one_of(ACTIONS.map(|(name, ..)| name).join(", "));
     let (_, keys, read) = entry.get("action").parsed(action, detail)?;
     entry.object(&[keys, &["action"]].concat())?;
-    read(entry)
+    let reason = entry.get("reason").optional().not_blank(REASON_BYTES_MAX, texts::amendment_reason_wrong());
+    Some((read(entry)?, reason))
 }

@@ -7,6 +7,7 @@ use serde_json::Value;
 use tally::amendment::ContestStatus;
 use tally::contest::{self, Exemption, OPTIONS_MAX, same_name};
 use tally::disqualification::Disqualification;
+use tally::election::KINDS;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 use tally::rules::RuleId;
@@ -45,7 +46,7 @@ body! {
             parsed(ContestId::parse, texts::contest_id_wrong()),
         /// Name.
         pub name: String => text(),
-        /// Kind of election.
+        /// Kind of election. A known kind is stored in lower case, without spaces and punctuation.
         pub kind: String => text(),
         /// Smallest region that contains all of `regions`.
         pub region: String => optional().region(),
@@ -206,14 +207,27 @@ pub fn is_cleaned(definition: &contest::Contest, stored: &contest::Contest) -> b
     cleaned.is_ok_and(|cleaned| cleaned == *definition)
 }
 
+/// The kinds of contest that pages, rules and elections know.
+pub fn known_kinds() -> impl Iterator<Item = &'static str> {
+    std::iter::once("ppwp").chain(KINDS.iter().map(|kind| kind.id))
+}
+
+/// The known kind that `text` spells, ignoring letter case, spaces and punctuation.
+pub fn known_kind(text: &str) -> Option<&'static str> {
+    known_kinds().find(|kind| same_name(kind, text))
+}
+
 /// Parses a contest that is to be stored. Names are normalized in the same way as cells of an imported table. Different
-/// spellings of a party's name are unified.
+/// spellings of a party's name or of a known kind are unified.
 pub(super) fn definition(field: &BodyField<'_>) -> Option<contest::Contest> {
     let clean = |object: &BodyField<'_>, key, name: &mut String| {
         *name = object.get(key).or_refuse(table::cell::name(name), texts::name_broken()).unwrap_or_default();
     };
     let mut contest = Contest::read(field)?;
     clean(field, "name", &mut contest.name);
+    if let Some(kind) = known_kind(&contest.kind) {
+        kind.clone_into(&mut contest.kind);
+    }
     let (list, mut parties) = (field.get("options").optional(), Vec::<String>::new());
     // If an option is invalid, `contest.options` omits it and so does not line up with the JSON list. Skip normalizing
     // the names in that case, and also if there are more than `OPTIONS_MAX` options. The body is refused in both cases.

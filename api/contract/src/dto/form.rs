@@ -1,7 +1,7 @@
 //! The form on the wire.
 //!
 //! Invariant: every key is present, an unknown part is null, and `votes` lists each of the contest's options exactly
-//! once.
+//! once. Only the key of a lone total is optional.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -9,6 +9,7 @@ use std::fmt;
 use serde::de::{MapAccess, Visitor};
 use serde::ser::SerializeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::{Value, json};
 use tally::contest::Contest;
 use tally::form;
 use utoipa::ToSchema;
@@ -149,6 +150,14 @@ body! {
         /// I.B, voters who voted.
         #[schema(required)]
         pub turnout: Option<Turnout> => nullable().with(Turnout::read),
+        /// The total of I.A, where men and women are not known. Present only if `registered` is null. Flags name this
+        /// box `/registered/total`. Needs feature level 10.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub registered_total: Option<u32> => optional().count(COUNT_MAX),
+        /// The total of all voters who voted, where the rest of I.B is not known. Present only if `turnout` is null.
+        /// Flags name this box `/turnout/total/total`. Needs feature level 10.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub turnout_total: Option<u32> => optional().count(COUNT_MAX),
         /// Part II: ballot papers.
         #[schema(required)]
         pub ballots: Option<Ballots> => nullable().with(Ballots::read),
@@ -170,7 +179,24 @@ body! {
     }
 
     fn build(body, contest: &Contest) -> Option<form::Form> {
-        Some(form::Form { registered, turnout, ballots, disabled, votes: votes?, valid, invalid, total })
+        if registered.is_some() && registered_total.is_some() {
+            body.get("registered_total").refuse(texts::total_beside_part("registered"));
+        }
+        if turnout.is_some() && turnout_total.is_some() {
+            body.get("turnout_total").refuse(texts::total_beside_part("turnout"));
+        }
+        Some(form::Form {
+            registered,
+            turnout,
+            registered_total,
+            turnout_total,
+            ballots,
+            disabled,
+            votes: votes?,
+            valid,
+            invalid,
+            total,
+        })
     }
 }
 
@@ -182,6 +208,7 @@ impl From<form::People> for People {
 
 impl Form {
     pub fn of(form: &form::Form, contest: &Contest) -> Self {
+        let [registered_total, turnout_total] = form.lone_totals();
         Self {
             registered: form.registered.map(People::from),
             turnout: form.turnout.map(|turnout| Turnout {
@@ -190,6 +217,8 @@ impl Form {
                 dpk: turnout.dpk.into(),
                 total: turnout.total.into(),
             }),
+            registered_total,
+            turnout_total,
             ballots: form.ballots.map(|ballots| Ballots {
                 received: ballots.received,
                 used: ballots.used,
@@ -203,6 +232,46 @@ impl Form {
             total: form.total,
         }
     }
+
+    /// The form as JSON in which each known box is at the pointer that flags use, a lone total too. Not for the wire.
+    pub fn by_box(&self) -> Value {
+        let mut form = json!(self);
+        if let Some(total) = self.registered_total {
+            form["registered"] = json!({ "total": total });
+        }
+        if let Some(total) = self.turnout_total {
+            form["turnout"] = json!({ "total": { "total": total } });
+        }
+        form
+    }
+
+    /// Copies the parts that this form lacks from `stored`. A lone total gives way to a stored part with the same
+    /// total. Any other lone total stays alone, because the stored men and women would contradict it.
+    pub fn complete_from(&mut self, stored: &Self) {
+        (self.registered, self.registered_total) = completed(
+            (self.registered, self.registered_total),
+            (stored.registered, stored.registered_total),
+            |people| people.total,
+        );
+        (self.turnout, self.turnout_total) = completed(
+            (self.turnout, self.turnout_total),
+            (stored.turnout, stored.turnout_total),
+            |turnout| turnout.total.total,
+        );
+        self.ballots = self.ballots.or(stored.ballots);
+        self.disabled = self.disabled.or(stored.disabled);
+        self.valid = self.valid.or(stored.valid);
+        self.invalid = self.invalid.or(stored.invalid);
+        self.total = self.total.or(stored.total);
+    }
+}
+
+/// A part of a form, and its lone total.
+type Part<T> = (Option<T>, Option<u32>);
+
+fn completed<T: Copy>(own: Part<T>, stored: Part<T>, total_of: fn(T) -> u32) -> Part<T> {
+    let adds_nothing = own.0.is_none() && own.1.is_none_or(|total| stored.0.map(total_of) == Some(total));
+    if adds_nothing { stored } else { own }
 }
 
 /// Parses a form, using the options of its contest. If `contest` is `None`, any JSON value gives an empty form.

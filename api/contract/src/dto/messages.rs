@@ -28,7 +28,7 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
         9 => format!(
             "Jumlah suara {} tidak sama dengan jumlah pengguna hak pilih {}.",
             number(form.total),
-            number(form.turnout.map(|turnout| turnout.total.total))
+            number(form.voted())
         ),
         10 => format!(
             "Jumlah suara {} tidak sama dengan surat suara digunakan {}.",
@@ -42,10 +42,9 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
         15 => votes_above_ballots(form),
         // Quote only the form's number of registered voters. The number in the master data may have changed since the
         // form was checked.
-        16 => format!(
-            "DPT di formulir {} tidak sama dengan DPT di daftar pemilih.",
-            number(form.registered.map(|registered| registered.total))
-        ),
+        16 => {
+            format!("DPT di formulir {} tidak sama dengan DPT di daftar pemilih.", number(form.voter_list()))
+        }
         17 => station_too_large(subject),
         18 => "Dua pembacaan formulir ini tidak sama; pembacaan ketiga menentukan.".to_owned(),
         21 => empty_form(form),
@@ -141,12 +140,13 @@ fn ballot_sums(form: &Form) -> String {
 }
 
 fn turnout_above_register(form: &Form) -> String {
-    let (Some(turnout), Some(registered)) = (form.turnout, form.registered) else {
-        return "Pengguna DPT melebihi DPT.".to_owned();
-    };
+    let Some(turnout) = form.turnout else { return "Pengguna DPT melebihi DPT.".to_owned() };
+    let people = form.registered;
+    let registered =
+        [people.map(|people| people.male), people.map(|people| people.female), form.voter_list()];
     let mut parts = Vec::new();
-    for ((column, voted), (_, on_list)) in columns(turnout.dpt).into_iter().zip(columns(registered)) {
-        if voted > on_list {
+    for ((column, voted), on_list) in columns(turnout.dpt).into_iter().zip(registered) {
+        if let Some(on_list) = on_list.filter(|on_list| voted > *on_list) {
             parts.push(format!("{column} {} dari {}", count(voted), count(on_list)));
         }
     }
@@ -159,7 +159,7 @@ fn votes_above_ballots(form: &Form) -> String {
         let received = count(ballots.received);
         return format!("Jumlah suara {total} melebihi surat suara diterima {received}.");
     }
-    let on_list = form.registered.map_or(0, |registered| u64::from(registered.total));
+    let on_list = form.voter_list().map_or(0, u64::from);
     let spare = (on_list * 2).div_ceil(100);
     let limit = grouped(on_list + spare);
     format!("Jumlah suara {total} melebihi DPT beserta cadangan 2 persen, yaitu {limit}.")
@@ -168,8 +168,8 @@ fn votes_above_ballots(form: &Form) -> String {
 fn station_too_large(subject: Subject<'_>) -> String {
     let form = subject.form;
     let mut parts = Vec::new();
-    if let Some(registered) = form.registered.filter(|registered| registered.total > 300) {
-        parts.push(format!("DPT {} (batas 300)", count(registered.total)));
+    if let Some(on_list) = form.voter_list().filter(|on_list| *on_list > 300) {
+        parts.push(format!("DPT {} (batas 300)", count(on_list)));
     }
     if form.votes_sum() > 306 {
         parts.push(format!("jumlah suara semua pilihan {} (batas 306)", grouped(form.votes_sum())));
@@ -182,7 +182,7 @@ fn station_too_large(subject: Subject<'_>) -> String {
 }
 
 fn empty_form(form: &Form) -> String {
-    let users = form.turnout.map_or(0, |turnout| turnout.total.total);
+    let users = form.voted().unwrap_or(0);
     if users > 0 {
         return format!("Jumlah suara {} padahal pengguna hak pilih {}.", number(form.total), count(users));
     }
@@ -190,8 +190,8 @@ fn empty_form(form: &Form) -> String {
 }
 
 fn unusual_turnout(form: &Form) -> String {
-    let on_list = form.registered.map_or(0, |registered| registered.total);
-    let voted = form.turnout.map_or(0, |turnout| turnout.total.total);
+    let on_list = form.voter_list().unwrap_or(0);
+    let voted = form.voted().unwrap_or(0);
     let words = if voted >= on_list { "tidak kurang dari DPT" } else { "kurang dari 30 persen DPT" };
     format!("Pengguna hak pilih {} {words} {}.", count(voted), count(on_list))
 }
@@ -203,14 +203,10 @@ fn invalid_or_special(form: &Form) -> String {
     {
         parts.push(format!("suara tidak sah {} dari {}", count(invalid), count(total)));
     }
-    if let (Some(turnout), Some(registered)) = (form.turnout, form.registered)
-        && u64::from(turnout.dpk.total) * 10 > u64::from(registered.total)
+    if let (Some(turnout), Some(on_list)) = (form.turnout, form.voter_list())
+        && u64::from(turnout.dpk.total) * 10 > u64::from(on_list)
     {
-        parts.push(format!(
-            "pengguna DPK {} dengan DPT {}",
-            count(turnout.dpk.total),
-            count(registered.total)
-        ));
+        parts.push(format!("pengguna DPK {} dengan DPT {}", count(turnout.dpk.total), count(on_list)));
     }
     sentence("Lebih dari 10 persen", &parts)
 }
@@ -298,6 +294,8 @@ mod tests {
                 dpk: people(0, 0, 0),
                 total: people(801, 3, 803),
             }),
+            registered_total: None,
+            turnout_total: None,
             ballots: Some(Ballots { received: 310, used: 300, returned: 1, unused: 2 }),
             disabled: Some(people(0, 0, 0)),
             votes: vec![44, 799],
@@ -340,5 +338,23 @@ mod tests {
         check(21, &Form::default(), "Semua isian formulir adalah 0.");
         let bare = Form { registered: form.registered, total: Some(1_400), ..Form::default() };
         check(15, &bare, "Jumlah suara 1.400 melebihi DPT beserta cadangan 2 persen, yaitu 1.328.");
+    }
+
+    #[test]
+    fn validation_messages_quote_lone_totals() {
+        let form = Form {
+            registered_total: Some(310),
+            turnout_total: Some(320),
+            total: Some(330),
+            ..Form::default()
+        };
+        check(9, &form, "Jumlah suara 330 tidak sama dengan jumlah pengguna hak pilih 320.");
+        check(15, &form, "Jumlah suara 330 melebihi DPT beserta cadangan 2 persen, yaitu 317.");
+        check(16, &form, "DPT di formulir 310 tidak sama dengan DPT di daftar pemilih.");
+        check(17, &form, "Angka terlalu besar untuk satu TPS: DPT 310 (batas 300).");
+        check(23, &form, "Pengguna hak pilih 320 tidak kurang dari DPT 310.");
+        let turnout = Some(Turnout { dpt: people(160, 160, 320), ..Turnout::default() });
+        let form = Form { turnout, turnout_total: None, ..form };
+        check(14, &form, "Pengguna hak pilih dalam DPT melebihi DPT: jumlah 320 dari 310.");
     }
 }

@@ -122,6 +122,8 @@ impl PlainForm<'_> {
                 dpk: people(dpk),
                 total: people(total),
             }),
+            registered_total: None,
+            turnout_total: None,
             ballots: self.ballots.as_ref().map(|&Object(Ballots { received, used, returned, unused })| {
                 form::Ballots { received, used, returned, unused }
             }),

@@ -7,6 +7,7 @@ use tally::aggregate::{self, Aggregate};
 use tally::contest::Contest;
 use tally::election::Coverage;
 use tally::form::Form;
+use tally::shares::{FigureKind, Ratio, Shares};
 use utoipa::ToSchema;
 
 use super::form::Votes;
@@ -35,6 +36,66 @@ pub struct Totals {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<BTreeMap<String, u64>>)]
     pub counted_votes: Option<Votes>,
+    /// Present if a counted form lacks one of the five figures. Show that figure with its number of forms.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub forms: Option<FigureForms>,
+}
+
+/// The number of counted forms that give each figure. A figure that no form gives is unknown, although its sum is 0.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct FigureForms {
+    /// Forms with the valid votes.
+    pub valid: u64,
+    /// Forms with the invalid votes.
+    pub invalid: u64,
+    /// Forms with the sum of valid and invalid votes.
+    pub total: u64,
+    /// Forms with a voter list above 0.
+    pub registered: u64,
+    /// Forms with the voters who voted.
+    pub turnout: u64,
+}
+
+/// The two percentages of a region. Each is summed over the counted forms that give both of its numbers.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct ResultShares {
+    /// Voters who voted, of the voter list. Where a form lacks these voters, its valid and invalid votes stand in.
+    pub turnout: ResultShare,
+    /// Invalid votes, of all votes.
+    pub invalid: ResultShare,
+}
+
+/// A fraction, which is unknown if `whole` is 0.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct ResultShare {
+    /// The numerator.
+    pub part: u64,
+    /// The denominator.
+    pub whole: u64,
+    /// The number of forms in both.
+    pub forms: u64,
+}
+
+/// The rule that decides a contest.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct ResultRule {
+    /// The rule's name, such as `most_votes`.
+    pub id: String,
+    /// The rule in Indonesian, and how the count stands against it.
+    pub sentences: Vec<String>,
+}
+
+/// A statement that must be shown with the results.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct ResultNotice {
+    /// `unofficial`, `demo`, `rehearsal`, `closed`, `disqualified`, `dissolved` or `withdrawn`. Later releases may add
+    /// kinds.
+    pub kind: String,
+    /// The statement, in Indonesian.
+    pub text: String,
+    /// The path of the page that replaces this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub successor: Option<String>,
 }
 
 /// Counting progress.
@@ -44,6 +105,12 @@ pub struct Progress {
     pub stations: u64,
     /// Stations with a current form in any state.
     pub reported: u64,
+    /// Stations whose form is in the sums: `reported` without `held`. Show this number as the progress.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counted: Option<u64>,
+    /// Stations without a form.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missing: Option<u64>,
     /// Stations whose form is on hold.
     pub held: u64,
     /// Stations whose form has at least one flag.
@@ -90,6 +157,9 @@ pub struct AsOf {
     /// A notice that the numbers are synthetic. Present only in a demo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub demo: Option<String>,
+    /// Everything that must be shown with these numbers. The first notice says that they are not official.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notices: Vec<ResultNotice>,
 }
 
 /// Response of `/results/{contest}/{region}`.
@@ -105,6 +175,12 @@ pub struct ResultsPage {
     pub progress: Progress,
     /// The totals of the whole region.
     pub totals: Totals,
+    /// The turnout and the share of invalid votes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shares: Option<ResultShares>,
+    /// The rule that decides the contest, if a single rule does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rule: Option<ResultRule>,
     /// Direct children, by code.
     pub children: Vec<ResultChild>,
     /// Delay before the next poll, in milliseconds.
@@ -167,25 +243,19 @@ impl ResultStationLine {
     }
 }
 
-impl ResultChild {
-    /// The kind of the station's last irregular count, such as a recount or a revote. `None` for a region.
-    pub fn count_kind(&self) -> Option<&str> {
-        match self {
-            Self::Region(_) => None,
-            Self::Station(line) => line.count_kind.as_deref(),
-        }
+impl FigureForms {
+    /// The forms behind each figure; `None` if each rests on all `counted` forms.
+    pub fn of(shares: &Shares, counted: u64) -> Option<Self> {
+        let forms = FigureKind::ALL.map(|kind| shares.forms(kind));
+        let [valid, invalid, total, turnout, registered] = forms;
+        (forms != [counted; 5]).then_some(Self { valid, invalid, total, registered, turnout })
     }
 }
 
-impl ResultsPage {
-    /// A child's label: its name, plus its code if a sibling has the same name.
-    pub fn label(&self, line: &ResultRegionLine) -> String {
-        let namesake = |child: &ResultChild| matches!(child, ResultChild::Region(other) if other.code != line.code && other.name.eq_ignore_ascii_case(&line.name));
-        if self.children.iter().any(namesake) {
-            format!("{} ({})", line.name, line.code)
-        } else {
-            line.name.clone()
-        }
+impl ResultShares {
+    pub fn of(shares: &Shares) -> Self {
+        let share = |Ratio { forms, part, whole }| ResultShare { part, whole, forms };
+        Self { turnout: share(shares.turnout()), invalid: share(shares.invalid) }
     }
 }
 
@@ -202,6 +272,7 @@ impl Totals {
             counted_votes: contest
                 .has_disqualified()
                 .then(|| Votes::named(contest, contest.counted_votes(totals.votes.iter().copied()))),
+            forms: None,
         }
     }
 
@@ -224,6 +295,8 @@ impl Progress {
         Self {
             stations: coverage.stations,
             reported: counts.reported,
+            counted: Some(counts.reported.saturating_sub(counts.held)),
+            missing: Some(coverage.stations.saturating_sub(counts.reported)),
             held: counts.held,
             flagged: counts.flagged,
             partial: counts.partial,

@@ -36,15 +36,15 @@ body! {
     }
 }
 
-/// Response of `/seats/{contest}/{region}`: one council.
+/// Response of `/seats/{contest}/{region}`: one council, or the DPD. The DPD has no parties and no threshold.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct SeatsPage {
     /// The election.
-    #[schema(value_type = sets::CouncilElectionId)]
+    #[schema(value_type = sets::SeatElectionId)]
     pub election: String,
     /// Always true: the result is unofficial.
     pub estimate: bool,
-    /// The region of the council.
+    /// The region of the council. For the DPD, the nation or a province.
     pub region: ResultRegion,
     /// Version of the results.
     pub as_of: AsOf,
@@ -108,6 +108,56 @@ pub struct SeatAllocation {
     pub winners: Vec<SeatQuotient>,
     /// The largest quotients without a seat.
     pub runners_up: Vec<SeatQuotient>,
+    /// Counting progress in this constituency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub progress: Option<Progress>,
+    /// The candidates who would hold the seats: one entry for each party in `winners`, or a single entry for the DPD.
+    #[serde(default)]
+    pub holders: Vec<SeatHolders>,
+}
+
+/// The candidates who would hold a party's seats in one constituency, or a province's seats in the DPD. Provisional.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct SeatHolders {
+    /// Identifier of the party; null for the DPD.
+    #[schema(required)]
+    pub party: Option<String>,
+    /// Seats to fill.
+    pub seats: u32,
+    /// The candidates with a seat, most votes first. Disqualified candidates get none.
+    pub elected: Vec<SeatCandidate>,
+    /// The candidates who have equal votes for the remaining seats.
+    pub tied: Vec<SeatCandidate>,
+    /// Why `elected` is shorter than `seats`; null if it is not.
+    #[schema(required, value_type = Option<sets::OpenSeatCause>)]
+    pub open: Option<String>,
+}
+
+impl SeatHolders {
+    /// More candidates have equal votes than seats remain.
+    pub const TIE: &str = sets::OPEN_SEAT_CAUSES[0];
+    /// The remaining candidates have no votes.
+    pub const NO_VOTES: &str = sets::OPEN_SEAT_CAUSES[1];
+    /// The list has fewer candidates than seats.
+    pub const NO_CANDIDATES: &str = sets::OPEN_SEAT_CAUSES[2];
+
+    /// The seats without a holder.
+    pub fn open_seats(&self) -> u64 {
+        u64::from(self.seats).saturating_sub(tally::units::to_u64(self.elected.len()))
+    }
+}
+
+/// A candidate for a seat.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct SeatCandidate {
+    /// The candidate's key in the contest's `votes`.
+    pub option: String,
+    /// Ballot number; on a party's list, the number within that list.
+    pub order: u32,
+    /// Name as on the ballot.
+    pub name: String,
+    /// The candidate's own votes.
+    pub votes: u64,
 }
 
 /// A party's votes divided by an odd number.

@@ -31,6 +31,9 @@ pub(crate) use closed_sets;
 pub(super) const CERTIFICATION_LEVELS: [Level; 4] =
     [Level::District, Level::Regency, Level::Province, Level::Nation];
 
+/// Why a seat has no holder.
+pub(super) const OPEN_SEAT_CAUSES: [&str; 3] = ["tie", "no_votes", "no_candidates"];
+
 /// The state of an unanswered complaint.
 pub(super) const COMPLAINT_OPEN: &str = "open";
 /// The `ClosureCause` value for a dissolved region. Such a region is excluded from the count.
@@ -74,6 +77,10 @@ closed_sets! {
     ElectionId = KINDS.iter().map(|kind| kind.id);
     /// An election for council seats.
     CouncilElectionId = KINDS.iter().filter(|kind| kind.council.is_some()).map(|kind| kind.id);
+    /// An election with seat estimates: that of a council, or of the DPD.
+    SeatElectionId = KINDS.iter().filter(|kind| kind.council.is_some()).map(|kind| kind.id).chain(["pdpd"]);
+    /// Why a seat has no holder: a tie, candidates without votes, or a list with too few candidates.
+    OpenSeatCause = OPEN_SEAT_CAUSES;
     /// The kind of a place in search results.
     PlaceKind = [REGION, STATION];
     /// The kind of an option in search results.

@@ -86,6 +86,10 @@ pub struct TallyPage {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<BTreeMap<String, u64>>)]
     pub counted_votes: Option<Votes>,
+    /// All notices that go with this form. Present only if its contest, its region or its station was amended in a way
+    /// that readers must know.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notices: Vec<super::results::ResultNotice>,
 }
 
 /// One event of a form's history.
@@ -126,6 +130,13 @@ pub struct HistoryEntry {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<sets::CertificationLevel>)]
     pub level: Option<String>,
+    /// The identifier of the import that wrote this event, or that this event undoes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub import: Option<String>,
+    /// True for the events of an import that was undone, and for the `correction` or `withdrawal` that undid them.
+    /// Together they leave the form as it was. An absent field means false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub undone: bool,
 }
 
 /// A photo of a form.

@@ -77,6 +77,18 @@ impl AccountList {
     }
 }
 
+/// Whether a line is an account, and not the header of another table. A username may be any word, so it proves nothing.
+pub fn is_account(row: &Row) -> bool {
+    let scope = row.cell("scope");
+    scope.is_empty() || scope.contains(char::is_numeric) || role(row).is_some()
+}
+
+fn role(row: &Row) -> Option<Role> {
+    let name = table::normalised(row.cell("role"));
+    let is_named = |role: &Role| [role.name(), words::role(*role)].map(table::normalised).contains(&name);
+    Role::ALL.into_iter().find(is_named)
+}
+
 fn parse(row: &Row) -> Result<AccountRow, Fault> {
     row.check()?;
     let username = table::cell::unescaped(row.cell("username")).into_owned();
@@ -103,9 +115,7 @@ fn parse(row: &Row) -> Result<AccountRow, Fault> {
             ),
         ));
     }
-    let name = table::normalised(row.cell("role"));
-    let is_named = |role: &Role| [role.name(), words::role(*role)].map(table::normalised).contains(&name);
-    let role = Role::ALL.into_iter().find(is_named).ok_or_else(|| {
+    let role = role(row).ok_or_else(|| {
         let known = Role::ALL.map(Role::name).join(", ");
         row.fault("role", cause!("harus salah satu dari {known}", "must be one of {known}"))
     })?;

@@ -66,6 +66,8 @@ pub fn shape(options: &[ContestOption]) -> Shape {
     let column = |column: BoxColumn| Column {
         required: column.name.starts_with("votes."),
         mapped: None,
+        counts: true,
+        exact: false,
         names: vec![column.feed_name, format!("form.{}", column.name), column.name, column.heading],
     };
     let station = Column::required(&["kode_tps", "station"]);

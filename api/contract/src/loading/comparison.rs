@@ -15,6 +15,7 @@ use super::register::{Register, StationRow};
 use crate::dto::master::{Defined, RegionEntry, RegionsBody, StationEntry};
 use crate::dto::regions::{RegionChild, RegionPage, StationLine};
 use crate::dto::text::numbered_name;
+use crate::error::ProblemBody;
 
 const READS_AT_ONCE: usize = 16;
 /// Maximum number of entries per request. With this many, the body stays below its size limit even with the longest
@@ -52,12 +53,14 @@ pub struct Comparison {
     /// The rows that differ.
     register: Register,
     stored: BTreeSet<RegionCode>,
+    /// The dissolved regions, each with the code of its successor.
+    dissolved: BTreeMap<RegionCode, String>,
     /// Counts of created, changed and unchanged rows.
     pub counts: Defined,
     /// The first changes, at most `CHANGES_MAX`.
     pub changes: Vec<Change>,
-    /// Rows that are not loaded because their parent region is in neither the file nor the cluster. Keyed by line
-    /// number.
+    /// Rows that are not loaded because their parent region is in neither the file nor the cluster, or is dissolved.
+    /// Keyed by line number.
     pub orphans: BTreeMap<u64, Cause>,
 }
 
@@ -101,6 +104,7 @@ impl Comparison {
         // Treat withdrawn stations and dissolved regions as existing, so that an outdated file does not restore them.
         for child in &page.closed_children {
             self.region(&child.code, &child.name);
+            self.dissolved.extend(RegionCode::parse(&child.code).zip(child.closure.successor.clone()));
             if StationCode::parse(&child.code).and_then(|code| self.register.stations.remove(&code)).is_some()
             {
                 self.count(false);
@@ -152,19 +156,26 @@ impl Comparison {
     }
 
     fn remove_orphans(&mut self) {
-        let Self { register, stored, orphans, .. } = self;
+        let Self { register, stored, dissolved, orphans, .. } = self;
         let mut has_parent = |known: &BTreeSet<RegionCode>, line: u64, parent: RegionCode| {
-            if !known.contains(&parent) {
-                orphans.entry(line).or_insert_with(|| cause!(
+            let cause = match parent.ancestry().find_map(|above| dissolved.get_key_value(&above)) {
+                Some((region, successor)) => cause!(
+                    "menambah TPS atau wilayah di {region}, yang sudah digabung atau dipindah ke {successor}; hapus baris ini, atau pakai kode yang baru",
+                    "adds a station or region to {region}, which was merged into or moved to {successor}; remove this row, or use the new code"
+                ),
+                None if known.contains(&parent) => return true,
+                None => cause!(
                     "ada di wilayah {parent}, yang belum terdaftar; perbaiki kodenya, atau muat wilayah itu lebih dahulu",
                     "lies in region {parent}, which is not registered; correct the code, or load that region first"
-                ));
-            }
-            known.contains(&parent)
+                ),
+            };
+            orphans.entry(line).or_insert(cause);
+            false
         };
         // Codes are ordered by level, so parents come first.
         register.regions.retain(|code, row| {
-            let kept = code.parent().is_none_or(|parent| has_parent(stored, row.line, parent));
+            let kept = stored.contains(code)
+                || code.parent().is_none_or(|parent| has_parent(stored, row.line, parent));
             stored.extend(kept.then_some(*code));
             kept
         });
@@ -172,17 +183,46 @@ impl Comparison {
     }
 
     /// The requests that store the differences, in the order in which they must be sent.
-    pub fn bodies(self) -> impl Iterator<Item = RegionsBody> {
-        let Register { regions, stations } = self.register;
-        let mut regions =
-            regions.into_iter().map(|(code, row)| RegionEntry { code: code.to_string(), name: row.name });
-        let mut stations = stations.into_iter().map(|(code, row)| entry(code, &row));
+    pub fn bodies(&self) -> impl Iterator<Item = RegionsBody> {
+        let mut regions = self.register.regions.keys().filter_map(|code| self.region_entry(*code));
+        let mut stations = self.register.stations.iter().map(|(code, row)| entry(*code, row));
         std::iter::from_fn(move || {
             let regions: Vec<RegionEntry> = regions.by_ref().take(ENTRIES_MAX).collect();
             let stations: Vec<StationEntry> = stations.by_ref().take(ENTRIES_MAX - regions.len()).collect();
             (!regions.is_empty() || !stations.is_empty()).then_some(RegionsBody { regions, stations })
         })
     }
+
+    /// The regions that earlier requests store above the rows of `body`. A dry run of `body` needs them first.
+    pub fn parents_of(&self, body: &RegionsBody) -> Option<RegionsBody> {
+        let own: BTreeSet<_> =
+            body.regions.iter().filter_map(|entry| RegionCode::parse(&entry.code)).collect();
+        let villages =
+            body.stations.iter().filter_map(|entry| Some(StationCode::parse(&entry.code)?.village()));
+        let above: BTreeSet<_> = villages.chain(own.iter().copied()).flat_map(RegionCode::ancestry).collect();
+        let regions: Vec<_> = above.difference(&own).filter_map(|code| self.region_entry(*code)).collect();
+        (!regions.is_empty()).then_some(RegionsBody { regions, stations: Vec::new() })
+    }
+
+    /// The differences at these stations and in the regions above them; `None` if no station differs.
+    pub fn body_for(&self, stations: impl Iterator<Item = StationCode>) -> Option<RegionsBody> {
+        let stations = stations.filter_map(|code| Some(entry(code, self.register.stations.get(&code)?)));
+        let mut body = RegionsBody { regions: Vec::new(), stations: stations.collect() };
+        body.regions = self.parents_of(&body).unwrap_or_default().regions;
+        (!body.stations.is_empty()).then_some(body)
+    }
+
+    fn region_entry(&self, code: RegionCode) -> Option<RegionEntry> {
+        Some(RegionEntry { code: code.to_string(), name: self.register.regions.get(&code)?.name.clone() })
+    }
+}
+
+/// Splits a request in two if the node refused it for the budget of work. That happens to stations with very many
+/// contests or options. The halves are in reverse order, as for a stack.
+pub fn halves(mut body: RegionsBody, problem: &ProblemBody) -> Option<[RegionsBody; 2]> {
+    problem.extra.cause.as_ref().filter(|cause| cause.code == "too_much_work" && body.stations.len() > 1)?;
+    let stations = body.stations.split_off(body.stations.len() / 2);
+    Some([RegionsBody { regions: Vec::new(), stations }, body])
 }
 
 fn entry(code: StationCode, row: &StationRow) -> StationEntry {

@@ -5,11 +5,12 @@
 pub mod accounts;
 pub mod boxes;
 mod comparison;
+pub mod contests;
 pub mod register;
 
 use table::{Column, Fault, Input, Shape, Table, cause};
 
-pub use comparison::{Change, Comparison};
+pub use comparison::{Change, Comparison, halves};
 
 /// The error for a wrong header may suggest which kind of table the file really is. To be suggested, a kind must have
 /// at least this many of its columns in the file, or all its required columns.

@@ -54,6 +54,9 @@ pub(super) const EARLIER_RESULTS: &str = r#"{"contest": "ppwp", "name": "Pemilu 
 pub(super) const AMENDMENTS: &str = r#"{"reason": "TPS ditutup karena banjir",
     "amendments": [{"action": "withdraw_station", "station": "3171011001002"}]}"#;
 
+pub(super) const DRY_RUN: &str = r#"{"requests": [{"path": "/api/v1/master/regions",
+    "body": {"regions": [{"code": "33", "name": "JAWA TENGAH"}]}}]}"#;
+
 pub(super) const INVITATION: &str = r#"{"secret_sha256": "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
     "valid_s": 3600}"#;
 pub(super) const JOIN: &str = r#"{"peer_request": "PEM", "server_request": "PEM", "hosts": ["simpul4.example"],

@@ -15,8 +15,10 @@ use crate::dto::audit::AuditPage;
 use crate::dto::batch::{BatchBody, BatchResults};
 use crate::dto::complaints::{ComplaintAnswerBody, ComplaintBody, ComplaintTaken, WaitingComplaints};
 use crate::dto::contests::Contests;
+use crate::dto::dry_run::DryRunBody;
 use crate::dto::earlier::EarlierBody;
 use crate::dto::forms::Forms;
+use crate::dto::imports::{ImportedForms, UndoBody};
 use crate::dto::joining::{JoinAnswer, JoinBody};
 use crate::dto::master::{AccountsBody, Defined, RegionsBody};
 use crate::dto::outcome::{Accepted, Moved};
@@ -74,7 +76,7 @@ routes! {
             "Laporkan atau koreksi formulir",
             "Laporan pertama memakai If-None-Match, koreksi memakai If-Match. Tanda terima berarti mayoritas simpul \
              sudah menyimpannya.";
-        SubmitBatch: Post "/api/v1/batches", TOKEN, [REPLAYS], body::<BatchBody>(examples::BATCH)
+        SubmitBatch: Post "/api/v1/batches", TOKEN, [REPLAYS, OF_IMPORT], body::<BatchBody>(examples::BATCH)
             => [json::<BatchResults>(200)],
             "Banyak formulir sekaligus", "Bukan transaksi. Tiap butir punya key dan hasil sendiri; periksa semuanya.";
         AddAttachments: Post "/api/v1/tallies/{contest}/{station}/photos", TOKEN, [KEY, REVISION],
@@ -83,7 +85,7 @@ routes! {
         HoldTally: Post "/api/v1/tallies/{contest}/{station}/holds", TOKEN, [KEY, REVISION], STEP
             => [json::<Moved>(200)],
             "Tahan", "Mengeluarkan formulir dari jumlah suara. Untuk pengesah.";
-        ReleaseTally: Post "/api/v1/tallies/{contest}/{station}/releases", TOKEN, [KEY, REVISION], STEP
+        ReleaseTally: Post "/api/v1/tallies/{contest}/{station}/releases", TOKEN, [KEY, REVISION, OF_IMPORT], STEP
             => [json::<Moved>(200)],
             "Lepas", "Mengembalikan formulir yang ditahan ke jumlah suara. Untuk pengesah.";
         CertifyTally: Post "/api/v1/tallies/{contest}/{station}/certifications", TOKEN, [KEY, REVISION], STEP
@@ -102,6 +104,11 @@ routes! {
              Sebut sha256 dari jawabannya di formulir.";
         GetRequest: Get "/api/v1/requests/{key}", TOKEN, [FRESHNESS, OF_ACCOUNT] => [page::<RequestFound>()],
             "Jawaban atas satu permintaan", "Hasil yang tersimpan untuk satu Idempotency-Key. 404 jika tidak dikenal.";
+        ListImportedForms: Get "/api/v1/imports/{import}", TOKEN, [FRESHNESS, PAGING] => [page::<ImportedForms>()],
+            "Formulir dari satu impor", "Menunjukkan apakah tiap formulir dapat dibatalkan. Untuk super admin.";
+        UndoImport: Post "/api/v1/imports/{import}/undo", TOKEN, [PAGING],
+            body::<UndoBody>(r#"{"reason": "Berkas yang dimuat keliru"}"#) => [json::<ImportedForms>(200)],
+            "Batalkan satu halaman impor", "Aman diulang. Ikuti next sampai null. Untuk super admin.";
 
         FileComplaint: Post "/api/v1/stations/{station}/complaints", ANONYMOUS, [KEY],
             body::<ComplaintBody>(examples::COMPLAINT) => [json::<ComplaintTaken>(201)],
@@ -163,6 +170,10 @@ routes! {
         AmendMasterData: Post "/api/v1/master/amendments", TOKEN, [KEY], body::<AmendmentsBody>(examples::AMENDMENTS)
             => [json::<Defined>(200)],
             "Ubah data induk, atau atur latihan", "Alasannya masuk ke riwayat yang terbuka. Untuk super admin.";
+        DryRun: Post "/api/v1/dry-runs", TOKEN, [], body::<DryRunBody>(examples::DRY_RUN) => [status(200), status(204)],
+            "Uji coba tanpa menyimpan",
+            "Untuk POST data induk, batch, dan pelepasan. Jawabannya sama dengan jawaban atas permintaan pertama yang \
+             ditolak, atau yang terakhir. Tanda terima di dalamnya tidak berlaku. 204 jika daftarnya kosong.";
 
         ReloadPages: Post "/api/v1/pages/reload", TOKEN, [] => [json::<PagesReloaded>(202)],
             "Bangun ulang halaman simpul ini", "Berjalan di latar belakang. Untuk admin.";

@@ -78,6 +78,7 @@ const FILE_NAME: Values = Values::Pattern(
     "^(0|[0-9]{2}|[0-9]{4}|[0-9]{6}|[0-9]{10})\\.(csv|xlsx|pdf|json|cdf\\.json|people\\.csv|people\\.xlsx|stations\\.csv)$",
 );
 const SEARCH_TEXT: Values = Values::Letters(SEARCH_LETTERS_MAX);
+const IMPORT_ID: Values = Values::Pattern("^[0-9a-f]{16}$");
 const UUID: &str = "8e03978e-40d5-43e8-bc93-6894a57f9324";
 const SHA256: &str = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
 
@@ -94,6 +95,7 @@ pub(super) const PATH: Parameters = &[
     path("revision", Values::Pattern("^(latest|[0-9]+)$"), "latest", "Nomor revisi, atau latest."),
     path("witness", Values::Text, "pemantau", "Nama saksi log."),
     path("key", Values::Text, UUID, "Idempotency-Key permintaan itu."),
+    path("import", IMPORT_ID, "5f0c2a9e41d7b368", "Pengenal impor."),
     path("name", Values::Text, "petugas-gambir", "Nama akun."),
 ];
 
@@ -149,6 +151,7 @@ groups! {
         header("If-None-Match", Values::OneOf(|| vec!["*"]), "*", "Untuk laporan pertama.").usual(),
     ];
     REPLAYS: [header("Rakit-Check-Replays", Values::Text, "true", "Tandai ulangan yang sudah tergantikan.")];
+    OF_IMPORT: [header("Rakit-Import", IMPORT_ID, "5f0c2a9e41d7b368", "Pengenal impor, agar dapat dibatalkan.")];
     FORM_FILTER: [
         query("state", Values::OneOf(|| [&["absent"][..], &TallyState::ALL.map(TallyState::name)].concat()),
             "held", "Hanya formulir dalam keadaan ini."),

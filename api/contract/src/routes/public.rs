@@ -39,7 +39,8 @@ routes! {
         ListCatalog: Get "/api/v1/catalog/{place}", READ, [FRESHNESS, OF_KIND, PAGING] => [page::<CatalogPage>()],
             "Daftar dapil di satu wilayah atau TPS", "Urut menurut id, per halaman.";
         GetSeats: Get "/api/v1/seats/{contest}/{region}", READ, [FRESHNESS] => [page::<SeatsPage>()],
-            "Perkiraan kursi satu dewan", "Dihitung dari suara yang sudah masuk. 404 jika kursi belum diatur.";
+            "Perkiraan kursi satu dewan atau DPD",
+            "Kursi dan calon yang mengisinya, dari suara yang sudah masuk. 404 jika kursi DPR atau DPRD belum diatur.";
         GetTrend: Get "/api/v1/trend/{contest}/{region}", READ, [FRESHNESS] => [page::<Trend>()],
             "Hasil dari waktu ke waktu", "Perkembangan hasil satu wilayah. 503 selama simpul menyusunnya.";
         GetEarlierResults: Get "/api/v1/earlier-results/{contest}/{region}", READ, [FRESHNESS]

@@ -288,6 +288,7 @@ impl Table {
             title: self.caption.clone(),
             source,
             notes: Vec::new(),
+            endnotes: Vec::new(),
             file: file.to_owned(),
             columns: self.columns.iter().map(in_file).collect(),
             rows: self.rows.iter().map(|row| row.cells.clone()).collect(),

@@ -78,7 +78,9 @@ pub(super) async fn page(
 /// of the form has settled it.
 fn dispute(tally: &TallyPage) -> Option<&HistoryEntry> {
     let last = tally.history.iter().rev().find(|event| event.reading.is_some())?;
-    let open = matches!(tally.state.as_str(), "disputed" | "held") && last.revision == tally.revision;
+    // An undone import gives the form a new revision, but the dispute of the earlier one.
+    let revision = tally.history.iter().rfind(|event| !event.undone)?.revision;
+    let open = matches!(tally.state.as_str(), "disputed" | "held") && last.revision == revision;
     Some(last).filter(|last| open && !last.differences.is_empty() && last.reading != tally.form)
 }
 

@@ -3,15 +3,18 @@
 //! A file is validated completely before any of it is submitted. Errors are reported with their line, and nothing
 //! changes. A resubmitted upload gets the stored result, including the same activation codes.
 
-use api_contract::client::ClientError;
+use api_contract::client::{Call, ClientError};
 use api_contract::credentials::code;
-use api_contract::dto::master::{AccountEntry, AccountsBody, Defined};
+use api_contract::dto::contests::Contests;
+use api_contract::dto::master::{AccountEntry, AccountsBody, Defined, RegionsBody};
 use api_contract::dto::regions::RegionPage;
 use api_contract::dto::status::Status;
 use api_contract::dto::text::grouped;
 use api_contract::limits::BULK_BYTES_MAX;
-use api_contract::loading::Comparison;
+use api_contract::loading::contests::{check_numbers, kind_warning};
 use api_contract::loading::register::Register;
+use api_contract::loading::{Comparison, halves};
+use api_contract::routes::OfficerCall;
 use axum::extract::{FromRequest as _, FromRequestParts as _, Multipart, Request, State};
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
@@ -35,6 +38,18 @@ struct NewCodes {
     activation: String,
     sms: Option<String>,
 }
+
+/// The result of an upload.
+#[derive(Default)]
+struct Outcome {
+    defined: Defined,
+    /// The codes of uploaded accounts.
+    issued: Vec<NewCodes>,
+    warnings: Vec<String>,
+}
+
+/// Maximum number of warnings on the page of results.
+const WARNINGS_MAX: usize = 20;
 
 const KINDS: [(&str, &str); 4] = [
     ("wilayah", "Wilayah: kolom kode, nama"),
@@ -94,15 +109,14 @@ pub(super) async fn upload(State(desk): State<BackOffice>, request: Request) -> 
         .ok_or_else(|| Failure::bad_request("Pilih berkas lebih dahulu."))?;
     let key = posted.key()?;
     match load(&posted, key, file).await {
-        Ok((defined, issued)) => Ok(result_page(&posted.visitor, &defined, &issued)),
+        Ok(outcome) => Ok(result_page(&posted.visitor, &outcome)),
         Err(failure) if failure.is_outcome_unknown => Ok(retry_page(&posted.visitor, &failure, key)),
         Err(failure) => Err(failure),
     }
 }
 
-/// Loads a master data file through the API. Returns the outcome and, for a file of accounts, each account's activation
-/// and SMS codes.
-async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Defined, Vec<NewCodes>), Failure> {
+/// Loads a master data file through the API.
+async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<Outcome, Failure> {
     let client = &posted.visitor.client;
     let (kind, slot) = (posted.text("jenis").to_owned(), exports::take_slot(&posted.visitor)?);
     let read = tokio::task::spawn_blocking(move || (uploads::read(&kind, file), slot)).await;
@@ -110,7 +124,7 @@ async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Define
     let mut issued = Vec::new();
     let defined = match upload? {
         Upload::Register(register) => store(&posted.visitor, register).await?,
-        Upload::Contests(contests) => client.define_contests(key, &contests).await?.value,
+        Upload::Contests(contests) => return store_contests(&posted.visitor, key, &contests).await,
         Upload::Accounts(list) => {
             let secret = client.token().ok_or_else(Failure::signed_out)?;
             let mut accounts = Vec::with_capacity(list.rows.len());
@@ -132,11 +146,31 @@ async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Define
                 sms_codes::of(&accounts::named(&posted.visitor, &codes.username).await?, &codes.activation);
         }
     }
-    Ok((defined, issued))
+    Ok(Outcome { defined, issued, warnings: Vec::new() })
+}
+
+/// Stores contests after a dry run, because the API decides each of them separately.
+async fn store_contests(
+    Visitor { client, .. }: &Visitor,
+    key: uuid::Uuid,
+    body: &serde_json::Value,
+) -> Result<Outcome, Failure> {
+    let call = Call::of(OfficerCall::DefineContests, &[]).with_json(body)?;
+    client.call::<Defined>(&call.into_dry_run(&[])?).await?;
+    let contests = Contests::parse(body).map_err(|_| Failure::unreadable())?;
+    let faults: Vec<Fault> =
+        contests.iter().filter_map(|contest| check_numbers(contest).err().map(Fault::of_file)).collect();
+    if !faults.is_empty() {
+        return Err(uploads::failure(faults));
+    }
+    let warnings = contests.iter().filter_map(|contest| kind_warning(contest.id.as_str(), &contest.kind));
+    let warnings = warnings.take(WARNINGS_MAX).map(|cause| format!("{}.", cause.indonesian)).collect();
+    Ok(Outcome { defined: client.define_contests(key, body).await?.value, warnings, ..Outcome::default() })
 }
 
 /// Stores only the rows that differ from the cluster's master data, so a retry is safe even with new idempotency keys.
-async fn store(Visitor { client, .. }: &Visitor, register: Register) -> Result<Defined, Failure> {
+async fn store(visitor: &Visitor, register: Register) -> Result<Defined, Failure> {
+    let client = &visitor.client;
     let index =
         client.read::<Status>("/api/v1/status?consistency=linearizable").await?.index.unwrap_or_default();
     let fetch = move |code| async move {
@@ -151,11 +185,35 @@ async fn store(Visitor { client, .. }: &Visitor, register: Register) -> Result<D
         let faults = comparison.orphans.into_iter().map(|(line, cause)| Fault::of_line(line, cause));
         return Err(uploads::failure(faults));
     }
-    let mut defined = Defined { unchanged: comparison.counts.unchanged, ..Defined::default() };
-    for body in comparison.bodies() {
-        defined.add(client.define_regions(uuid::Uuid::new_v4(), &body).await?.value);
+    send(visitor, &comparison, true).await?;
+    send(visitor, &comparison, false).await?;
+    Ok(comparison.counts)
+}
+
+async fn send(
+    Visitor { client, .. }: &Visitor,
+    comparison: &Comparison,
+    dry_run: bool,
+) -> Result<(), Failure> {
+    let request = |body: &RegionsBody| {
+        Call::of(OfficerCall::DefineRegions, &[]).with_json(body)?.with_key(uuid::Uuid::new_v4())
+    };
+    let mut waiting: Vec<RegionsBody> = comparison.bodies().collect();
+    waiting.reverse();
+    while let Some(body) = waiting.pop() {
+        let mut call = request(&body)?;
+        if dry_run {
+            call = call
+                .into_dry_run(comparison.parents_of(&body).as_ref().map(request).transpose()?.as_slice())?;
+        }
+        match client.call::<Defined>(&call).await {
+            Err(ClientError::Refused(problem)) => {
+                waiting.extend(halves(body, &problem).ok_or(ClientError::Refused(problem))?);
+            }
+            answer => drop(answer?),
+        }
     }
-    Ok(defined)
+    Ok(())
 }
 
 /// Shows the upload form again with the same idempotency key. The file may have been loaded already, and a retry gets
@@ -171,9 +229,10 @@ fn no_code() -> Failure {
     Failure::internal("Simpul ini tidak dapat membuat kode sekarang. Coba simpul lain.")
 }
 
-fn result_page(visitor: &Visitor, defined: &Defined, issued: &[NewCodes]) -> Response {
+fn result_page(visitor: &Visitor, Outcome { defined, issued, warnings }: &Outcome) -> Response {
     let counts = [("Baru", defined.created), ("Berubah", defined.changed), ("Tetap", defined.unchanged)];
     let mut blocks = vec![Block::pairs(counts.map(|(name, count)| (name, grouped(count))))];
+    blocks.extend(warnings.iter().map(|text| Block::warning(text.as_str())));
     let fresh = issued.iter().filter(|codes| !defined.kept.contains(&codes.username));
     let width = if issued.iter().any(|codes| codes.sms.is_some()) { 4 } else { 3 };
     let row = |NewCodes { username, scope, activation, sms }: &NewCodes| {

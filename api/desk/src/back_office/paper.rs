@@ -32,7 +32,7 @@ fn at(form: &Json, pointer: &str) -> Value {
 }
 
 pub(super) fn tables(form: &Form, contest: &Contest) -> Vec<Table> {
-    let form = serde_json::to_value(form).unwrap_or_default();
+    let form = form.by_box();
     let table = |caption: &str, names: &[&str], rows: Vec<Vec<Value>>| Table {
         caption: caption.to_owned(),
         columns: columns(names),
@@ -125,7 +125,7 @@ pub(super) fn filled(contest: &Contest, typed: impl Fn(&str) -> String) -> Json 
 
 /// The boxes in which two readings differ, with both numbers.
 pub(super) fn differences(contest: &Contest, readings: [&Form; 2]) -> Table {
-    let [first, second] = readings.map(|form| serde_json::to_value(form).unwrap_or_default());
+    let [first, second] = readings.map(Form::by_box);
     let differing =
         boxes(contest).into_iter().filter(|(pointer, _)| first.pointer(pointer) != second.pointer(pointer));
     let row = |(pointer, name): (String, String)| {

@@ -119,6 +119,10 @@ fn total(contest: &Contest, results: &ResultsPage, stations: bool) -> Row {
 fn sums(contest: &Contest, totals: Option<&Totals>) -> Vec<Value> {
     let choices = ballot(&contest.options).into_iter();
     let votes = choices.map(|choice| totals?.votes.of(&choice.option.id));
-    let rest = totals.map_or([None; 3], |totals| [totals.valid, totals.invalid, totals.turnout].map(Some));
+    let forms = totals.and_then(|totals| totals.forms);
+    let forms = forms.map_or([None; 3], |forms| [forms.valid, forms.invalid, forms.turnout].map(Some));
+    let sums = totals.map_or([None; 3], |totals| [totals.valid, totals.invalid, totals.turnout].map(Some));
+    // A figure that no form gives is unknown.
+    let rest = sums.into_iter().zip(forms).map(|(sum, forms)| sum.filter(|_| forms != Some(0)));
     votes.chain(rest).map(Value::from).collect()
 }

@@ -5,16 +5,17 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use api_contract::dto::results::Totals;
+use api_contract::dto::form::Votes;
 use serde_json::{Map, Value};
 use tally::contest::{Contest, ContestOption};
 use tally::election::{Constituency, Election};
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 
-use super::fields::{percent, row, sums_file};
+use super::fields::{entry, sums_file, with_percent};
 use crate::elections;
 use crate::ports::{ReadError, StateView};
+use crate::standing::{Outlet, Standing};
 
 /// The number in a constituency code. Both `3201` and its replacement `3201-psu` give 3201. `None` if the number has a
 /// leading zero.
@@ -89,12 +90,12 @@ impl PartyVotes {
 pub(super) fn by_party(
     election: &Election,
     constituency: &Constituency,
-    totals: &Totals,
+    all: &Votes,
 ) -> Vec<(String, PartyVotes)> {
     let lists = party_lists(election, constituency).into_iter().map(|(party, options)| {
         let (mut total, mut own, mut candidates) = (0_u64, 0_u64, Map::new());
         for (position, option) in options {
-            let votes = totals.votes.0.get(position).map_or(0, |(_, votes)| *votes);
+            let votes = all.at(position);
             total += votes;
             if option.is_party() {
                 own += votes;
@@ -108,15 +109,11 @@ pub(super) fn by_party(
 }
 
 /// The votes by party, omitting parties that are on no ballot in the region.
-pub(super) fn party_votes(election: &Election, region: RegionCode, totals: &Totals) -> Map<String, Value> {
+pub(super) fn party_votes(election: &Election, region: RegionCode, all: &Votes) -> Map<String, Value> {
     let parts = election.constituencies_in(region);
-    let standing = totals
-        .votes
-        .0
-        .iter()
-        .enumerate()
-        .filter(|(position, _)| parts.iter().any(|part| part.has_party(*position)));
-    standing.map(|(_, (party, votes))| (party.clone(), Value::from(*votes))).collect()
+    let running =
+        all.0.iter().enumerate().filter(|(position, _)| parts.iter().any(|part| part.has_party(*position)));
+    running.map(|(_, (party, votes))| (party.clone(), Value::from(*votes))).collect()
 }
 
 fn chart(parties: &[(String, PartyVotes)]) -> Map<String, Value> {
@@ -130,16 +127,18 @@ pub(super) fn council(
     region: RegionCode,
 ) -> Result<Option<Value>, ReadError> {
     let Some(election) = view.catalog().election(&id) else { return Ok(None) };
-    let Some(page) = crate::results::read_sums(view, election.summary(), region)? else { return Ok(None) };
+    let read = |contest: &Contest| Standing::read(view, Outlet::SirekapConstituency, contest, region);
+    let Some(standing) = read(election.summary())? else { return Ok(None) };
     let mut table = Map::new();
     for part in election.constituencies_in(region) {
-        let Some(line) = crate::results::read_sums(view, &part.contest, region)? else { continue };
-        let key = code_of(&part.contest).map_or(line.contest, |(code, _)| code.to_owned());
-        let votes = chart(&by_party(election, part, &line.totals));
-        table.insert(key, row(votes, line.progress.reported, line.progress.stations, None));
+        let Some(own) = read(&part.contest)? else { continue };
+        let key = code_of(&part.contest).map_or(part.contest.id.as_str(), |(code, _)| code).to_owned();
+        let votes = own.count().on_forms().map(|votes| chart(&by_party(election, part, votes)));
+        let line = with_percent(votes.unwrap_or_default(), own.progress());
+        table.insert(key, entry(line, own.progress(), None));
     }
-    let chart = party_votes(election, region, &page.totals);
-    Ok(Some(Value::Object(sums_file(&page, election.summary(), chart, table))))
+    let chart = standing.count().on_forms().map(|votes| party_votes(election, region, votes));
+    Ok(Some(Value::Object(sums_file(&standing, chart.unwrap_or_default(), table))))
 }
 
 /// Builds the Sirekap file for a constituency. Its table has an entry for each party.
@@ -150,12 +149,14 @@ pub(super) fn sums(
 ) -> Result<Option<Value>, ReadError> {
     let Some(election) = view.catalog().election_of(&id) else { return Ok(None) };
     let Some(part) = election.constituency(&id) else { return Ok(None) };
-    let Some(page) = crate::results::read_sums(view, &part.contest, council)? else { return Ok(None) };
-    let parties = by_party(election, part, &page.totals);
-    let mut chart = chart(&parties);
-    chart.insert("persen".to_owned(), percent(page.progress.reported, page.progress.stations));
+    let Some(standing) = Standing::read(view, Outlet::SirekapConstituency, &part.contest, council)? else {
+        return Ok(None);
+    };
+    let parties =
+        standing.count().on_forms().map(|votes| by_party(election, part, votes)).unwrap_or_default();
+    let chart = with_percent(chart(&parties), standing.progress());
     let table = parties
         .into_iter()
         .map(|(party, votes)| (party, votes.sums().into_iter().chain(votes.candidates).collect()));
-    Ok(Some(Value::Object(sums_file(&page, &part.contest, chart, table.collect()))))
+    Ok(Some(Value::Object(sums_file(&standing, chart, table.collect()))))
 }

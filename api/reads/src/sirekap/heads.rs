@@ -3,19 +3,16 @@
 //! Invariant: a table entry has votes only if its region lies within a single contest. Other entries show only counting
 //! progress.
 
-use api_contract::dto::results::ResultChild;
-use api_contract::dto::text::parse_time;
-use api_contract::words::count_kind_label;
 use serde_json::{Map, Value, json};
 use tally::contest::Contest;
 use tally::election::Election;
 use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
 
-use super::fields::{percent, timestamp, votes};
+use super::fields::{self, count_kind, entry, entry_votes, sums_file, votes, with_percent};
 use super::{lists, station};
 use crate::ports::{ReadError, StateView};
-use crate::results;
+use crate::standing::{Outlet, Place, Progress, Standing};
 
 /// The ballot options of each contest, keyed by the code of the contest's region.
 pub(super) fn options(election: &Election) -> Value {
@@ -27,9 +24,8 @@ fn contest_containing(election: &Election, region: RegionCode) -> Option<&Contes
     election.only_contest_in(region).map(AsRef::as_ref).filter(|contest| contest.region().contains(region))
 }
 
-fn with_progress(mut line: Map<String, Value>, reported: u64, stations: u64) -> Map<String, Value> {
-    let progress = json!({ "total": stations, "persen": percent(reported, stations), "progres": reported });
-    line.insert("progres".to_owned(), progress);
+fn with_progress(mut line: Map<String, Value>, progress: &Progress) -> Map<String, Value> {
+    line.insert("progres".to_owned(), Value::Object(with_percent(fields::progress(progress), progress)));
     line
 }
 
@@ -40,41 +36,30 @@ pub(super) fn sums(
 ) -> Result<Option<Value>, ReadError> {
     let Some(election) = view.catalog().election(&id) else { return Ok(None) };
     let contest = contest_containing(election, region).unwrap_or(election.summary());
-    let Some(page) = results::read(view, contest, region)? else { return Ok(None) };
+    let Some(standing) = Standing::read(view, Outlet::SirekapRegion, contest, region)? else {
+        return Ok(None);
+    };
     let mut table = Map::new();
-    for child in &page.children {
-        let (code, counts, reported, stations) = match child {
-            ResultChild::Region(line) => {
-                let code = RegionCode::parse(&line.code);
-                let own = code.and_then(|code| Some((contest_containing(election, code)?, code)));
-                let counts = match own {
-                    _ if line.progress.reported == 0 => None,
-                    Some((own, code)) if own.id != contest.id => {
-                        results::read_sums(view, own, code)?.map(|page| votes(&page.totals))
-                    }
-                    _ => Some(votes(&line.totals)),
-                };
-                (&line.code, counts, line.progress.reported, line.progress.stations)
-            }
-            ResultChild::Station(line) => {
-                (&line.code, line.totals.as_ref().map(votes), u64::from(line.revision > 0), 1)
-            }
+    for child in standing.children() {
+        let own = match child.place {
+            Place::Region { code, .. } => contest_containing(election, code).map(|own| (own, code)),
+            Place::Station { .. } => None,
         };
-        let mut line = with_progress(counts.unwrap_or_default(), reported, stations);
-        line.extend([
-            ("psu".to_owned(), json!(count_kind_label(child.count_kind()))),
-            ("status_progress".to_owned(), json!(reported > 0)),
-        ]);
-        table.insert(code.clone(), Value::Object(line));
+        let counts =
+            match own.filter(|(own, _)| own.id != contest.id && child.count.progress().received() > 0) {
+                Some((own, code)) => Standing::read(view, Outlet::SirekapConstituency, own, code)?
+                    .and_then(|own| own.count().on_forms().map(votes)),
+                None => entry_votes(&child.count).map(votes),
+            };
+        let progress = child.count.progress();
+        let line = with_progress(counts.unwrap_or_default(), progress);
+        table.insert(child.place.code(), entry(line, progress, child.place.count_kind()));
     }
-    let (reported, stations) = (page.progress.reported, page.progress.stations);
-    Ok(Some(json!({
-        "mode": "hhcw",
-        "tungsura": { "chart": with_progress(votes(&page.totals), reported, stations), "table": table },
-        "psu": count_kind_label(None),
-        "progres": { "total": stations, "progres": reported },
-        "ts": timestamp(page.as_of.at.as_deref().and_then(parse_time), contest),
-    })))
+    let chart = standing.count().on_forms().map(votes).unwrap_or_default();
+    let mut file = sums_file(&standing, with_progress(chart, standing.progress()), table);
+    let numbers = json!({ "chart": file.remove("chart"), "table": file.remove("table") });
+    file.extend([("tungsura".to_owned(), numbers), ("psu".to_owned(), count_kind(None))]);
+    Ok(Some(Value::Object(file)))
 }
 
 pub(super) fn form(

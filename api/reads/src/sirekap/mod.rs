@@ -122,20 +122,6 @@ impl SirekapFile {
 
     /// The file's content; `None` if it does not exist.
     pub fn read(self, view: &dyn StateView) -> Result<Option<Value>, ReadError> {
-        let mut content = self.content(view)?;
-        // Add the demo notice only to files with votes, which are recognised by their `ts` key. In any other file,
-        // clients would mistake the extra key for a ballot option or a region.
-        if let Some(file) =
-            content.as_mut().and_then(Value::as_object_mut).filter(|file| file.contains_key("ts"))
-        {
-            file.extend(
-                api_contract::demo::notice(&view.ledger()?).map(|notice| ("demo".to_owned(), notice.into())),
-            );
-        }
-        Ok(content)
-    }
-
-    fn content(self, view: &dyn StateView) -> Result<Option<Value>, ReadError> {
         match self {
             Self::Options(id) => Ok(match elections::find(view, &id)? {
                 Some(contest) => Some(lists::options(&contest)),

@@ -1,15 +1,15 @@
 //! Sirekap's `hhcw` files: the sums of a region and of the regions or stations below it.
 
-use api_contract::dto::results::{ResultChild, Totals};
-use api_contract::words::count_kind_label;
-use serde_json::Value;
+use api_contract::dto::form::Votes;
+use serde_json::{Map, Value};
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 
 use super::constituencies::{party_votes, with_candidates};
-use super::fields::{percent, row, sums_file, votes};
+use super::fields::{count_kind, entry, entry_votes, sums_file, votes, with_percent};
 use crate::elections;
 use crate::ports::{ReadError, StateView};
+use crate::standing::{Outlet, Standing};
 
 pub(super) fn sums(
     view: &dyn StateView,
@@ -18,28 +18,25 @@ pub(super) fn sums(
 ) -> Result<Option<Value>, ReadError> {
     let Some(contest) = elections::find(view, &id)? else { return Ok(None) };
     let contest = with_candidates(view, &contest, region);
-    let Some(page) = crate::results::read(view, &contest, region)? else { return Ok(None) };
-    let election = view.catalog().election(&contest.id);
-    let votes = |totals: &Totals| {
-        election.map_or_else(|| votes(totals), |election| party_votes(election, region, totals))
+    let Some(standing) = Standing::read(view, Outlet::SirekapRegion, &contest, region)? else {
+        return Ok(None);
     };
-    let mut chart = votes(&page.totals);
+    let election = view.catalog().election(&contest.id);
+    let votes =
+        |all: &Votes| election.map_or_else(|| votes(all), |election| party_votes(election, region, all));
+    let mut chart = standing.count().on_forms().map(votes).unwrap_or_default();
     // Omit `persen` when the file sums a whole election by party: scrapers would mistake that key for a party ID and
     // look it up in `partai.json`.
     if election.is_none() {
-        chart.insert("persen".to_owned(), percent(page.progress.reported, page.progress.stations));
+        chart = with_percent(chart, standing.progress());
     }
-    let table = page.children.iter().map(|child| {
-        let (code, totals, reported, stations) = match child {
-            ResultChild::Region(line) => {
-                let reported = line.progress.reported;
-                (&line.code, (reported > 0).then_some(&line.totals), reported, line.progress.stations)
-            }
-            ResultChild::Station(line) => (&line.code, line.totals.as_ref(), u64::from(line.revision > 0), 1),
-        };
-        (code.clone(), row(totals.map(votes).unwrap_or_default(), reported, stations, child.count_kind()))
-    });
-    let mut file = sums_file(&page, &contest, chart, table.collect());
-    file.insert("psu".to_owned(), Value::from(count_kind_label(None)));
+    let mut table = Map::new();
+    for child in standing.children() {
+        let progress = child.count.progress();
+        let line = with_percent(entry_votes(&child.count).map(votes).unwrap_or_default(), progress);
+        table.insert(child.place.code(), entry(line, progress, child.place.count_kind()));
+    }
+    let mut file = sums_file(&standing, chart, table);
+    file.insert("psu".to_owned(), count_kind(None));
     Ok(Some(Value::Object(file)))
 }

@@ -9,8 +9,9 @@ use tally::region::StationCode;
 use tally::station::CountKind;
 
 use super::constituencies::{by_party, code_of, with_candidates};
-use super::fields::{timestamp, votes};
+use super::fields::{add_notices, timestamp, votes};
 use crate::elections;
+use crate::notices::Notices;
 use crate::ports::{ReadError, StateView};
 use crate::stations::{count_kind, photos};
 
@@ -55,7 +56,7 @@ pub(super) fn form(
         party_lists(election, constituency, form)
     } else {
         let ballot = with_candidates(view, &requested, code.village());
-        let mut chart = form.map(|form| votes(&Totals::of_form(form, &ballot)));
+        let mut chart = form.map(|form| votes(&Totals::of_form(form, &ballot).votes));
         if let Some(chart) = &mut chart {
             chart.insert("null".to_owned(), Value::Null);
         }
@@ -63,6 +64,7 @@ pub(super) fn form(
     };
     if let (Value::Object(file), Value::Object(common)) = (&mut file, common) {
         file.extend(common);
+        add_notices(file, &Notices::read(view, contest, code.village())?);
     }
     Ok(Some(file))
 }
@@ -70,7 +72,7 @@ pub(super) fn form(
 /// The votes of a form with party lists. Omits the `mode` key, which strict scrapers refuse for such forms.
 fn party_lists(election: &Election, constituency: &Constituency, form: Option<&Form>) -> Value {
     let contest = &constituency.contest;
-    let parties = form.map(|form| by_party(election, constituency, &Totals::of_form(form, contest)));
+    let parties = form.map(|form| by_party(election, constituency, &Totals::of_form(form, contest).votes));
     let lists = parties.map(|parties| {
         let lists = parties.into_iter().map(|(party, votes)| {
             ((party.clone(), Value::Object(votes.sums())), (party, Value::Object(votes.candidates)))

@@ -4,6 +4,7 @@
 //! interpreted as a formula.
 
 mod csv_file;
+mod glyphs;
 mod pdf;
 pub mod region;
 mod sheet;
@@ -62,11 +63,11 @@ impl Sheet {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
 
     /// The number of pages of a PDF, and its text.
-    pub(super) fn pdf_text(bytes: &[u8]) -> (usize, String) {
+    pub(crate) fn pdf_text(bytes: &[u8]) -> (usize, String) {
         let document = lopdf::Document::load_mem(bytes).unwrap();
         let pages: Vec<u32> = document.get_pages().keys().copied().collect();
         (pages.len(), document.extract_text(&pages).unwrap())
@@ -81,6 +82,7 @@ mod tests {
             title: "Formulir ditahan".to_owned(),
             source: "Rakit, indeks 7".to_owned(),
             notes: vec!["1. Calon Satu".to_owned()],
+            endnotes: Vec::new(),
             file: "formulir".to_owned(),
             columns: vec![column("TPS", false), column("Suara", true), column("Sah", true)],
             rows: (0..rows).map(row).collect(),
@@ -105,6 +107,34 @@ mod tests {
         assert!(bytes.starts_with(b"PK"));
         let held = |name: &[u8]| bytes.windows(name.len()).any(|window| window == name);
         assert!(held(b"xl/worksheets/sheet1.xml"));
+    }
+
+    #[test]
+    fn pdf_embeds_letters_that_the_standard_fonts_lack() {
+        let sheet = Sheet { notes: vec!["\u{1e24}asan \u{15e}ahin \u{1e24}".to_owned()], ..sheet(1) };
+        let document = lopdf::Document::load_mem(&sheet.bytes(Shape::Pdf).unwrap()).unwrap();
+        let streams = document.objects.values().filter_map(|object| object.as_stream().ok());
+        let streams =
+            streams.map(|stream| stream.decompressed_content().unwrap_or_else(|_| stream.content.clone()));
+        let all = String::from_utf8_lossy(&streams.flatten().collect::<Vec<u8>>()).into_owned();
+        assert!(!all.contains('?'), "{all}");
+        assert!(
+            all.contains("<00> <1E24>") && all.contains("<01> <015E>"),
+            "the text maps back to Unicode: {all}"
+        );
+        assert_eq!(
+            (all.matches(" d1\n").count(), all.matches("/G0 ").count()),
+            (2, 3),
+            "two glyphs, used three times"
+        );
+    }
+
+    #[test]
+    fn pdf_prints_all_endnotes_in_full() {
+        let endnotes = (0..40).map(|number| format!("{}akhir-{number}", "alasan ".repeat(60))).collect();
+        let (_, text) = pdf_text(&Sheet { endnotes, ..sheet(30) }.bytes(Shape::Pdf).unwrap());
+        assert_eq!((text.matches("alasan").count(), text.matches("akhir-").count()), (2_400, 40));
+        assert!(text.lines().all(|line| line.len() < 250), "{text}");
     }
 
     #[test]

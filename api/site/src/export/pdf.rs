@@ -1,6 +1,6 @@
 //! PDF output of tables: A4 landscape, with headings, a page number and a source line on every page.
 //!
-//! It uses only the standard PDF fonts and their characters. The text is selectable and searchable.
+//! It uses the standard PDF fonts, and `glyphs` for the letters that they lack. The text is selectable and searchable.
 #![expect(clippy::float_arithmetic, reason = "page coordinates are points, not counts")]
 
 use std::io::Write as _;
@@ -10,7 +10,9 @@ use flate2::Compression;
 use flate2::write::ZlibEncoder;
 use pdf_writer::{Content, Filter, Name, Pdf, Rect, Ref, Str};
 
+use super::glyphs::{Glyph, Glyphs, Weight};
 use super::sheet::{ExportError, Sheet, Value, failed};
+use crate::wrap::wrap;
 
 /// A4 landscape, in points.
 const PAGE_WIDTH: f32 = 842.0;
@@ -19,13 +21,14 @@ const MARGIN: f32 = 36.0;
 const LINE: f32 = 13.0;
 const SIZE: f32 = 8.5;
 const TITLE_SIZE: f32 = 14.0;
-const ROWS_PER_PAGE: usize = 33;
+/// The lines of a page for the source line, the notes and the rows together.
+const LINES_PER_PAGE: usize = 34;
 /// The gap between columns, in points.
 const GAP: f32 = 8.0;
 const COLUMN_MAX: f32 = 210.0;
 /// Text columns may shrink to this fraction of their width. If that is not enough, numeric columns shrink too.
 const TEXT_SHRINK_MIN: f32 = 0.3;
-/// Helvetica's glyph widths from space to tilde, in thousandths of the font size. Other glyphs are estimated.
+/// Helvetica's glyph widths from space to tilde, in thousandths of the font size. Its other glyphs are estimated.
 const WIDTHS: [u16; 95] = [
     278, 278, 355, 556, 556, 889, 667, 191, 333, 333, 389, 584, 278, 333, 278, 278, 556, 556, 556, 556, 556,
     556, 556, 556, 556, 556, 278, 278, 584, 584, 584, 556, 1015, 667, 667, 722, 722, 667, 611, 778, 722, 278,
@@ -42,55 +45,72 @@ const ELLIPSIS: char = '\u{2026}';
 const PLAIN: Name<'static> = Name(b"P");
 const BOLD: Name<'static> = Name(b"B");
 
-/// One PDF page. It holds a range of a sheet's rows. `last` is true on the sheet's last page.
+/// What all pages of a sheet share.
+struct Layout {
+    /// The lines between the title and the table.
+    head: Vec<String>,
+    columns: Vec<(f32, f32)>,
+}
+
+#[derive(Clone)]
+enum Line<'a> {
+    Row(&'a [Value]),
+    Text(Weight, String),
+}
+
+/// One PDF page. It holds a range of a sheet's rows and endnotes.
 struct Page<'a> {
     sheet: &'a Sheet,
-    layout: Rc<[(f32, f32)]>,
-    rows: &'a [Vec<Value>],
-    last: bool,
+    layout: Rc<Layout>,
+    lines: Vec<Line<'a>>,
 }
 
 fn pages(sheet: &Sheet) -> Vec<Page<'_>> {
-    let rows_per_page = ROWS_PER_PAGE.saturating_sub(sheet.notes.len()).max(ROWS_PER_PAGE / 2);
-    let layout: Rc<[(f32, f32)]> = column_layout(sheet).into();
-    let page = |rows| Page { sheet, layout: Rc::clone(&layout), rows, last: false };
-    let mut pages: Vec<Page<'_>> = sheet.rows.chunks(rows_per_page).map(page).collect();
-    if pages.is_empty() {
-        pages.push(page(&[]));
+    let lines_of = |text: &String| wrap(text, |line| width(Weight::Plain, line) <= PAGE_WIDTH - 2.0 * MARGIN);
+    let mut head: Vec<String> = [&sheet.source].into_iter().chain(&sheet.notes).flat_map(lines_of).collect();
+    // Notes that would take more than half of each page follow the table instead.
+    let overflow = head.split_off(head.len().min(LINES_PER_PAGE / 2));
+    let endnotes: Vec<String> =
+        overflow.into_iter().chain(sheet.endnotes.iter().flat_map(lines_of)).collect();
+    let mut lines: Vec<Line<'_>> = sheet.rows.iter().map(|row| Line::Row(row)).collect();
+    lines.extend(sheet.cut_line().map(|cut| Line::Text(Weight::Bold, cut)));
+    if !endnotes.is_empty() {
+        lines.extend([String::new()].into_iter().chain(endnotes).map(|text| Line::Text(Weight::Plain, text)));
     }
-    if let Some(page) = pages.last_mut() {
-        page.last = true;
-    }
-    pages
+    let lines_per_page = LINES_PER_PAGE - head.len();
+    let layout = Rc::new(Layout { head, columns: column_layout(sheet) });
+    let page = |lines: &[_]| Page { sheet, layout: Rc::clone(&layout), lines: lines.to_vec() };
+    if lines.is_empty() { vec![page(&[])] } else { lines.chunks(lines_per_page).map(page).collect() }
 }
 
 pub(super) fn bytes(sheets: &[Sheet]) -> Result<Vec<u8>, ExportError> {
     let pages: Vec<Page<'_>> = sheets.iter().flat_map(pages).collect();
-    let reference = |number: usize| Ref::new(i32::try_from(number).unwrap_or(i32::MAX));
-    let (catalog, tree, plain, bold) = (reference(1), reference(2), reference(3), reference(4));
+    let mut next = Ref::new(1);
+    let [catalog, tree, plain, bold] = [(); 4].map(|()| next.bump());
     let mut pdf = Pdf::new();
     pdf.catalog(catalog).pages(tree);
     for (font, base) in [(plain, b"Helvetica".as_slice()), (bold, b"Helvetica-Bold")] {
         pdf.type1_font(font).base_font(Name(base)).encoding_predefined(Name(b"WinAnsiEncoding"));
     }
-    let mut kids = Vec::with_capacity(pages.len());
+    let (mut glyphs, mut kids) = (Glyphs::default(), Vec::with_capacity(pages.len()));
     for (position, shown) in pages.iter().enumerate() {
-        let number = 2 * position + 5;
-        let (page, content) = (reference(number), reference(number + 1));
-        kids.push(page);
-        {
-            let mut written = pdf.page(page);
-            written.parent(tree).media_box(Rect::new(0.0, 0.0, PAGE_WIDTH, PAGE_HEIGHT)).contents(content);
-            written.resources().fonts().pair(PLAIN, plain).pair(BOLD, bold);
-        }
-        let drawing = draw_page(shown, position + 1, pages.len());
+        let mut pen = Pen { content: Content::new(), glyphs: &mut glyphs };
+        pen.page(shown, position + 1, pages.len());
         let mut encoder = ZlibEncoder::new(Vec::new(), Compression::default());
-        encoder.write_all(&drawing).map_err(failed)?;
-        let compressed = encoder.finish().map_err(failed)?;
-        pdf.stream(content, &compressed).filter(Filter::FlateDecode);
+        encoder.write_all(&pen.content.finish()).map_err(failed)?;
+        let (page, content) = (next.bump(), next.bump());
+        pdf.stream(content, &encoder.finish().map_err(failed)?).filter(Filter::FlateDecode);
+        kids.push((page, content));
+    }
+    let others = glyphs.write(&mut pdf, &mut next);
+    for (page, content) in &kids {
+        let mut written = pdf.page(*page);
+        written.parent(tree).media_box(Rect::new(0.0, 0.0, PAGE_WIDTH, PAGE_HEIGHT)).contents(*content);
+        let others = others.iter().map(|(name, font)| (Name(name.as_bytes()), *font));
+        written.resources().fonts().pair(PLAIN, plain).pair(BOLD, bold).pairs(others);
     }
     let count = i32::try_from(kids.len()).unwrap_or(i32::MAX);
-    pdf.pages(tree).kids(kids).count(count);
+    pdf.pages(tree).kids(kids.into_iter().map(|(page, _)| page)).count(count);
     Ok(pdf.finish())
 }
 
@@ -98,8 +118,8 @@ pub(super) fn bytes(sheets: &[Sheet]) -> Result<Vec<u8>, ExportError> {
 fn column_layout(sheet: &Sheet) -> Vec<(f32, f32)> {
     let natural_widths = sheet.columns.iter().enumerate().map(|(position, column)| {
         let cells = sheet.rows.iter().filter_map(|row| row.get(position));
-        let heading = width(BOLD, &column.name);
-        let widest = cells.map(|value| width(PLAIN, &value.shown())).fold(heading, f32::max);
+        let heading = width(Weight::Bold, &column.name);
+        let widest = cells.map(|value| width(Weight::Plain, &value.shown())).fold(heading, f32::max);
         widest.min(COLUMN_MAX) + GAP
     });
     let natural_widths: Vec<f32> = natural_widths.collect();
@@ -131,89 +151,103 @@ fn shrink_factors(sheet: &Sheet, natural_widths: &[f32]) -> (f32, f32) {
     (even, even)
 }
 
-fn draw_page(shown: &Page<'_>, page: usize, pages: usize) -> Vec<u8> {
-    let Page { sheet, layout, rows, last } = shown;
-    let mut content = Content::new();
-    let mut line = PAGE_HEIGHT - MARGIN - TITLE_SIZE;
-    text(&mut content, BOLD, TITLE_SIZE, MARGIN, line, &sheet.title);
-    line -= LINE * 1.3;
-    text(&mut content, PLAIN, SIZE, MARGIN, line, &sheet.source);
-    for note in sheet.notes.iter().take(ROWS_PER_PAGE / 2) {
-        line -= LINE;
-        text(&mut content, PLAIN, SIZE, MARGIN, line, note);
-    }
-    line -= LINE * 1.6;
-    for (column, place) in sheet.columns.iter().zip(layout.iter()) {
-        cell(&mut content, BOLD, *place, line, &column.name, column.numeric);
-    }
-    line -= 4.0;
-    content.set_line_width(0.6).move_to(MARGIN, line).line_to(PAGE_WIDTH - MARGIN, line).stroke();
-    for row in *rows {
-        line -= LINE;
-        for ((value, column), place) in row.iter().zip(&sheet.columns).zip(layout.iter()) {
-            cell(&mut content, PLAIN, *place, line, &value.shown(), column.numeric);
-        }
-    }
-    if let Some(cut) = sheet.cut_line().filter(|_| *last) {
-        text(&mut content, BOLD, SIZE, MARGIN, line - LINE, &cut);
-    }
-    let foot = format!("Halaman {page} dari {pages}");
-    text(&mut content, PLAIN, SIZE, MARGIN, MARGIN - LINE, &foot);
-    content.finish().into_vec()
+/// Draws one page.
+struct Pen<'a> {
+    content: Content,
+    glyphs: &'a mut Glyphs,
 }
 
-/// Draws a cell's text, truncated to its column.
-fn cell(
-    content: &mut Content,
-    font: Name<'_>,
-    (left, wide): (f32, f32),
-    line: f32,
-    words: &str,
-    numeric: bool,
-) {
-    let available = wide - GAP;
-    let shown = if width(font, words) <= available + 0.1 {
-        words.to_owned()
-    } else {
-        let mut used = letter_width(font, ELLIPSIS);
-        let fits = |letter: &char| {
-            used += letter_width(font, *letter);
-            used <= available
+impl Pen<'_> {
+    fn page(&mut self, Page { sheet, layout, lines }: &Page<'_>, page: usize, pages: usize) {
+        let mut line = PAGE_HEIGHT - MARGIN - TITLE_SIZE;
+        self.text(Weight::Bold, TITLE_SIZE, (MARGIN, line), &sheet.title);
+        line -= LINE * 0.3;
+        for text in &layout.head {
+            line -= LINE;
+            self.text(Weight::Plain, SIZE, (MARGIN, line), text);
+        }
+        line -= LINE * 1.6;
+        // A page that has only endnotes needs no headings.
+        if !matches!(lines.first(), Some(Line::Text(..))) {
+            for (column, place) in sheet.columns.iter().zip(&layout.columns) {
+                self.cell(Weight::Bold, *place, line, &column.name, column.numeric);
+            }
+        }
+        line -= 4.0;
+        self.content.set_line_width(0.6).move_to(MARGIN, line).line_to(PAGE_WIDTH - MARGIN, line).stroke();
+        for shown in lines {
+            line -= LINE;
+            match shown {
+                Line::Row(row) => {
+                    for ((value, column), place) in row.iter().zip(&sheet.columns).zip(&layout.columns) {
+                        self.cell(Weight::Plain, *place, line, &value.shown(), column.numeric);
+                    }
+                }
+                Line::Text(weight, text) => self.text(*weight, SIZE, (MARGIN, line), text),
+            }
+        }
+        self.text(Weight::Plain, SIZE, (MARGIN, MARGIN - LINE), &format!("Halaman {page} dari {pages}"));
+    }
+
+    /// Draws a cell's text, truncated to its column.
+    fn cell(&mut self, weight: Weight, (left, wide): (f32, f32), line: f32, words: &str, numeric: bool) {
+        let available = wide - GAP;
+        let shown = if width(weight, words) <= available + 0.1 {
+            words.to_owned()
+        } else {
+            let mut used = letter_width(weight, ELLIPSIS);
+            let fits = |letter: &char| {
+                used += letter_width(weight, *letter);
+                used <= available
+            };
+            words.chars().take_while(fits).chain([ELLIPSIS]).collect()
         };
-        words.chars().take_while(fits).chain([ELLIPSIS]).collect()
-    };
-    let indent = if numeric { (available - width(font, &shown)).max(0.0) } else { 0.0 };
-    text(content, font, SIZE, left + indent, line, &shown);
+        let indent = if numeric { (available - width(weight, &shown)).max(0.0) } else { 0.0 };
+        self.text(weight, SIZE, (left + indent, line), &shown);
+    }
+
+    /// Draws a text. A letter that no font has becomes a question mark.
+    fn text(&mut self, weight: Weight, size: f32, (left, line): (f32, f32), words: &str) {
+        let font = if weight == Weight::Bold { BOLD } else { PLAIN };
+        self.content.begin_text().set_font(font, size).next_line(left, line);
+        let mut run = Vec::new();
+        for letter in words.chars() {
+            let byte = ansi(letter);
+            if let Some((other, code)) = byte.is_none().then(|| self.glyphs.code(weight, letter)).flatten() {
+                self.content.show(Str(&std::mem::take(&mut run)));
+                self.content.set_font(Name(other.as_bytes()), size).show(Str(&[code])).set_font(font, size);
+            } else {
+                run.push(byte.unwrap_or(b'?'));
+            }
+        }
+        self.content.show(Str(&run)).end_text();
+    }
 }
 
 /// The width of a text at the cell font size.
-fn width(font: Name<'_>, words: &str) -> f32 {
-    words.chars().map(|letter| letter_width(font, letter)).sum()
+fn width(weight: Weight, words: &str) -> f32 {
+    words.chars().map(|letter| letter_width(weight, letter)).sum()
 }
 
-fn letter_width(font: Name<'_>, letter: char) -> f32 {
+fn letter_width(weight: Weight, letter: char) -> f32 {
+    if let Some(glyph) = ansi(letter).is_none().then(|| Glyph::of(weight, letter)).flatten() {
+        return glyph.width() * SIZE / 1000.0;
+    }
     let place = (letter as usize).checked_sub(usize::from(b' '));
     let plain = place.and_then(|place| WIDTHS.get(place)).copied().unwrap_or(OTHER_WIDTH);
-    f32::from(plain) * SIZE / 1000.0 * if font == BOLD { BOLD_WIDER } else { 1.0 }
+    f32::from(plain) * SIZE / 1000.0 * if weight == Weight::Bold { BOLD_WIDER } else { 1.0 }
 }
 
-fn text(content: &mut Content, font: Name<'_>, size: f32, left: f32, line: f32, words: &str) {
-    let bytes: Vec<u8> = words.chars().map(ansi).collect();
-    content.begin_text().set_font(font, size).next_line(left, line).show(Str(&bytes)).end_text();
-}
-
-/// The character in Windows-1252, or a question mark.
-fn ansi(letter: char) -> u8 {
+/// The character in Windows-1252, which is the encoding of the standard fonts.
+fn ansi(letter: char) -> Option<u8> {
     match letter {
-        ELLIPSIS => 0x85,
-        '\u{2018}' => 0x91,
-        '\u{2019}' => 0x92,
-        '\u{201c}' => 0x93,
-        '\u{201d}' => 0x94,
-        '\u{2013}' => 0x96,
-        '\u{2014}' => 0x97,
-        other => {
-            u8::try_from(u32::from(other)).ok().filter(|byte| !(0x80..0xa0).contains(byte)).unwrap_or(b'?')
-        }
+        ELLIPSIS => Some(0x85),
+        '\u{2018}' => Some(0x91),
+        '\u{2019}' => Some(0x92),
+        '\u{201c}' => Some(0x93),
+        '\u{201d}' => Some(0x94),
+        '\u{2013}' => Some(0x96),
+        '\u{2014}' => Some(0x97),
+        other => u8::try_from(u32::from(other)).ok().filter(|byte| !(0x80..0xa0).contains(byte)),
     }
 }

@@ -22,6 +22,8 @@ pub struct Sheet {
     pub source: String,
     /// Footnotes for print, such as the candidate that a column stands for.
     pub notes: Vec<String>,
+    /// Paragraphs for print, below the table.
+    pub endnotes: Vec<String>,
     /// The file name without its extension.
     pub file: String,
     pub columns: Vec<Column>,

@@ -6,9 +6,12 @@
 
 use std::collections::HashMap;
 
-use api_contract::dto::results::{AsOf, Progress, ResultRegion, ResultsPage, Totals};
+use api_contract::dto::results::{
+    AsOf, Progress, ResultRegion, ResultRule, ResultShares, ResultsPage, Totals,
+};
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
+use api_reads::standing::Outlet;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -56,19 +59,24 @@ struct State {
     as_of: AsOf,
     progress: Progress,
     totals: Totals,
+    shares: Option<ResultShares>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rule: Option<ResultRule>,
 }
 
 impl Event {
     /// Renders a region's current state. `None` if the region does not exist or is outside the contest.
-    pub(super) fn of(
+    pub(crate) fn of(
         view: &dyn StateView,
         contest: &Contest,
         region: RegionCode,
     ) -> Result<Option<Self>, ReadError> {
-        let Some(page) = api_reads::results::read_sums(view, contest, region)? else { return Ok(None) };
-        let ResultsPage { contest, region, as_of, progress, totals, .. } = page;
+        let Some(page) = api_reads::results::read(view, Outlet::Events, contest, region)? else {
+            return Ok(None);
+        };
+        let ResultsPage { contest, region, as_of, progress, totals, shares, rule, .. } = page;
         let id = as_of.index;
-        let state = State { contest, region, as_of, progress, totals };
+        let state = State { contest, region, as_of, progress, totals, shares, rule };
         let data = serde_json::to_string(&state)
             .map_err(|error| ReadError::Store(format!("cannot serialize an event: {error}")))?;
         Ok(Some(Self::new(id, view.index(), &format!("event: result\ndata: {data}\n\n"))))

@@ -326,7 +326,11 @@ impl Round<'_> {
         // If all pages are marked dirty, a name in the master data may have changed. A page's version does not reflect
         // renames, so compare log indexes instead of versions.
         if self.marks.all || self.before.all {
-            return Ok(cached.moment.index != self.view.index());
+            // Party totals are rebuilt without a log entry.
+            let catalog = self.view.catalog();
+            let is_election =
+                matches!(cached.subject, Subject::Region(id, _) if catalog.election(&id).is_some());
+            return Ok(is_election || cached.moment.index != self.view.index());
         }
         let marked = self.marks.cover(cached.subject) || self.before.cover(cached.subject);
         Ok(marked && source::version(self.view, cached.subject)? != cached.version)

@@ -5,6 +5,7 @@
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
 use api_reads::sirekap::SirekapFile;
+use api_reads::standing::Outlet;
 use bytes::Bytes;
 use percent_encoding::percent_decode_str;
 use tally::contest::Contest;
@@ -166,7 +167,9 @@ fn json(
     region: RegionCode,
     conditions: Conditions,
 ) -> Result<Option<SourceOutput>, ReadError> {
-    let Some(mut results) = api_reads::results::read(view, contest, region)? else { return Ok(None) };
+    let Some(mut results) = api_reads::results::read(view, Outlet::Results, contest, region)? else {
+        return Ok(None);
+    };
     results.next_poll_ms = conditions.next_poll_ms;
     let body = serde_json::to_vec(&results)
         .map_err(|error| ReadError::Store(format!("cannot serialize results: {error}")))?;

@@ -120,7 +120,10 @@ async fn cached_results_are_byte_identical_to_the_route_response() {
     let contest = view.contest(&ppwp()).unwrap().unwrap();
     for code in ["0", "11", "1101", "110101", "1101011001"] {
         let region = RegionCode::parse(code).unwrap();
-        let results = api_reads::results::read(&*view, &contest, region).unwrap().unwrap();
+        let results =
+            api_reads::results::read(&*view, api_reads::standing::Outlet::Results, &contest, region)
+                .unwrap()
+                .unwrap();
         let page = fixture.get(&format!("/api/v1/results/ppwp/{code}?theme=x")).await;
         assert_eq!(page.body, serde_json::to_vec(&results).unwrap(), "{code}");
         assert_eq!(page.header("content-type"), "application/json");

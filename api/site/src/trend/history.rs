@@ -3,13 +3,9 @@
 //! Invariant: after loading series from a file, the node serves them only once their sums match the stored sums.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use api_reads::elections;
 use api_reads::ports::{ChangeEntry, ReadError, StateView};
-use sha2::{Digest as _, Sha256};
 use tally::contest::Contest;
-use tally::election::Election;
 use tally::form::Form;
 use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
@@ -17,79 +13,14 @@ use tally::row::Change;
 use tally::station::EventKind;
 use transparency::encoding::{put_varint, take, take_varint};
 
-use super::series::Series;
+use super::basis::BasisCache;
+use super::check::{self, Place};
+use super::series::{Point, Series};
+use super::subjects::{SERIES_MAX, has_series, party_election, subject};
 
-/// A contest with more options than this gets no time series.
-const OPTIONS_MAX: usize = 64;
-/// Maximum number of series. A general election needs about 3,000.
-const SERIES_MAX: usize = 8_192;
 /// Maximum events read while the lock is held.
 const BATCH_EVENTS: usize = 2_000;
 const FILE_HEADER: &[u8] = b"rakit/trends@v1\n";
-
-/// All contests whose forms go into a series: the constituencies of elections, and the stand-alone contests.
-fn contests(view: &dyn StateView) -> impl Iterator<Item = &Arc<Contest>> {
-    let parts =
-        view.catalog().elections().flat_map(|election| election.constituencies_in(RegionCode::NATION));
-    parts.map(|part| &part.contest).chain(view.catalog().singles())
-}
-
-/// Hashes all inputs of the trend series except the change feed. When this hash changes, the feed is read again from
-/// the beginning.
-fn basis(view: &dyn StateView) -> Result<[u8; 32], ReadError> {
-    let ledger = view.ledger()?;
-    let mut hash = Sha256::new_with_prefix(ledger.cluster);
-    hash.update(ledger.epoch.to_be_bytes());
-    hash.update(ledger.master_data.rehearsal.map_or(0, |rehearsal| rehearsal.index).to_be_bytes());
-    // Each identifier is prefixed with `kind`. That byte works as a separator, because no identifier contains a control
-    // character.
-    let mut add =
-        |kind: u8, id: &str| [&[kind], id.as_bytes()].into_iter().for_each(|part| hash.update(part));
-    for election in view.catalog().elections() {
-        election
-            .constituencies_in(RegionCode::NATION)
-            .iter()
-            .for_each(|part| add(1, part.contest.id.as_str()));
-        election.summary().options.iter().for_each(|party| add(2, &party.id));
-    }
-    for contest in contests(view) {
-        // Also hash the region that the contest covers. That region decides which series exist, and it can change when
-        // a region is moved.
-        add(5, &contest.region().to_string());
-        for mark in &contest.status.disqualified {
-            add(3, contest.id.as_str());
-            add(4, &mark.option);
-        }
-    }
-    Ok(hash.finalize().into())
-}
-
-fn party_election<'v>(view: &'v dyn StateView, contest: &ContestId) -> Option<&'v Election> {
-    view.catalog().election_of(contest).filter(|election| !election.summary().options.is_empty())
-}
-
-/// Returns the contest under which the time series for `contest` are kept (its subject). If `contest` belongs to an
-/// election that sums votes by party, the subject is that election. Otherwise it is `contest` itself.
-pub(crate) fn subject<'v>(view: &'v dyn StateView, contest: &'v Contest) -> &'v Contest {
-    party_election(view, &contest.id).map_or(contest, Election::summary)
-}
-
-/// Whether the contest `subject` has a time series for `region`. Series exist for the contest's whole area and for its
-/// subregions down to regencies.
-pub(crate) fn has_series(subject: &Contest, region: RegionCode) -> bool {
-    let whole = subject.region();
-    (1..=OPTIONS_MAX).contains(&subject.options.len())
-        && (region == whole || (whole.contains(region) && region.level() <= Level::Regency))
-}
-
-/// The contest with this ID, if a series is kept for it in the region.
-pub fn find(
-    view: &dyn StateView,
-    (id, region): (ContestId, RegionCode),
-) -> Result<Option<Arc<Contest>>, ReadError> {
-    let contest = elections::find(view, &id)?;
-    Ok(contest.filter(|contest| subject(view, contest).id == id && has_series(contest, region)))
-}
 
 /// The station's form that was counted in the sums before this event, if any.
 fn counted_before(view: &dyn StateView, entry: &ChangeEntry) -> Result<Option<Form>, ReadError> {
@@ -122,9 +53,10 @@ fn checksum(bytes: &[u8]) -> [u8; 4] {
 #[derive(Debug, Default)]
 pub(super) struct History {
     basis: [u8; 32],
+    basis_cache: BasisCache,
     /// The log index up to which the change feed has been read.
     pub(super) index: u64,
-    pub(super) series: BTreeMap<(ContestId, RegionCode), Series>,
+    pub(super) series: BTreeMap<Place, Series>,
     /// Whether the series were loaded from a file and have not yet been checked against the node's state.
     pub(super) is_unconfirmed: bool,
     /// Whether events were read since the last save.
@@ -134,14 +66,16 @@ pub(super) struct History {
 impl History {
     /// Reads one batch of the change feed atomically. After a restart, the series saved on disk may be newer than the
     /// node's state. In that case, nothing is read until the state catches up or a leader confirms that it is current.
-    pub(super) fn advance(&mut self, view: &dyn StateView) -> Result<(), ReadError> {
+    ///
+    /// If the saved series turn out to differ from the stored sums, discards them and returns the first wrong one.
+    pub(super) fn advance(&mut self, view: &dyn StateView) -> Result<Option<Place>, ReadError> {
         let is_ahead = self.is_unconfirmed && self.index > view.index();
         // After a crash, this node's state may be older than the series loaded from disk. Keep the series until a
         // leader has confirmed that the state is current.
         if is_ahead && view.confirmed().age_ms() < 0 {
-            return Ok(());
+            return Ok(None);
         }
-        let basis = basis(view)?;
+        let basis = self.basis_cache.basis(view)?;
         if is_ahead || basis != self.basis || self.has_moved_contest(view)? {
             *self = Self { basis, ..Self::default() };
         }
@@ -155,15 +89,15 @@ impl History {
         }
         self.index = self.index.max(page.next_after);
         self.is_unsaved |= !page.changes.is_empty();
-        if self.is_unconfirmed && self.index == view.index() {
-            if self.has_sums_of(view)? {
-                self.is_unconfirmed = false;
-            } else {
-                tracing::warn!("the saved trends do not give the stored sums; reading the whole feed");
-                *self = Self::default();
-            }
+        if !self.is_unconfirmed || self.index != view.index() {
+            return Ok(None);
         }
-        Ok(())
+        let difference = check::difference(view, self.ends())?;
+        self.is_unconfirmed = false;
+        if difference.is_some() {
+            *self = Self::default();
+        }
+        Ok(difference)
     }
 
     fn enter(&mut self, view: &dyn StateView, contest: &Contest, before: Option<&Form>, entry: &ChangeEntry) {
@@ -178,6 +112,10 @@ impl History {
         };
         let (before, after) = (before.map(votes), after.map(votes));
         let subject = subject(view, contest);
+        // An election may take the identifier of a retired contest, whose forms are not the election's.
+        if part.is_none() && view.catalog().election(&subject.id).is_some() {
+            return;
+        }
         for region in entry.station.village().ancestry().filter(|region| has_series(subject, *region)) {
             let key = (subject.id, region);
             if self.series.len() < SERIES_MAX || self.series.contains_key(&key) {
@@ -205,23 +143,9 @@ impl History {
         Ok(false)
     }
 
-    /// Whether the newest point of each series equals the stored sums of its region.
-    pub(super) fn has_sums_of(&self, view: &dyn StateView) -> Result<bool, ReadError> {
-        // Compare votes only if no option is disqualified: the stored sums include votes for disqualified options, but
-        // the series do not.
-        let counts_all = contests(view).all(|contest| contest.status.disqualified.is_empty());
-        let nonzero = |votes: &[u64]| -> Vec<_> {
-            votes.iter().copied().enumerate().filter(|(_, votes)| *votes > 0).collect()
-        };
-        for ((subject, region), Series { newest, .. }) in &self.series {
-            let sums = elections::aggregate(view, subject, *region)?.unwrap_or_default();
-            if sums.reported.checked_sub(sums.held) != Some(newest.stations)
-                || (counts_all && nonzero(&sums.totals.votes) != nonzero(&newest.votes))
-            {
-                return Ok(false);
-            }
-        }
-        Ok(true)
+    /// The newest point of each series.
+    pub(super) fn ends(&self) -> BTreeMap<Place, Point> {
+        self.series.iter().map(|(place, series)| (*place, series.newest.clone())).collect()
     }
 
     /// Encodes all series for the file that they are saved in.
@@ -247,6 +171,6 @@ impl History {
             let region = RegionCode::new(Level::from_number(level)?, take_varint(rest)?)?;
             series.insert((subject, region), Series::decode(rest)?);
         }
-        Some(Self { basis, index, series, is_unconfirmed: true, is_unsaved: false })
+        Some(Self { basis, index, series, is_unconfirmed: true, ..Self::default() })
     }
 }

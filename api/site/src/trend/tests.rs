@@ -1,12 +1,16 @@
-//! Tests of the saved series.
+//! Tests of the saved series, and of their comparison with the stored sums.
 
 use std::io;
-use std::sync::atomic::Ordering;
 
 use api_reads::fixture::{Country, ModelView, form, ppwp, station_codes};
 use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
+use tally::amendment::Amendment;
+use tally::command::{Command, FormStep, Principal};
+use tally::contest::ContestOption;
 use tally::model::Model;
+use tally::sample::{self, ADMIN};
+use tally::station::Submission;
 
 use super::*;
 
@@ -52,7 +56,8 @@ fn started(country: &Arc<Country>, file: Option<Vec<u8>>) -> (Arc<Trends>, Arc<D
 async fn line(trends: &Arc<Trends>, country: &Arc<Country>) -> Option<Vec<u64>> {
     let queries: Arc<dyn Queries> = country.clone();
     let is_read = trends.reach(&queries, country.freshness().index).await;
-    is_read.then(|| trends.points(ppwp(), RegionCode::NATION).iter().map(|point| point.votes[0]).collect())
+    let points = || trends.points(&*country.local().unwrap(), ppwp(), RegionCode::NATION).unwrap();
+    is_read.then(|| points().iter().map(|point| point.votes[0]).collect())
 }
 
 #[tokio::test(start_paused = true)]
@@ -105,7 +110,7 @@ async fn quarantine_discards_the_series() {
     assert_eq!(line(&trends, &country).await.unwrap(), [100, 210]);
     country.withheld.store(true, Ordering::Relaxed);
     trends.index.subscribe().wait_for(|index| *index == 0).await.unwrap();
-    assert_eq!(trends.points(ppwp(), RegionCode::NATION), []);
+    assert!(trends.history.lock().series.is_empty());
     country.withheld.store(false, Ordering::Relaxed);
     assert_eq!(line(&trends, &country).await.unwrap(), [100, 210]);
 }
@@ -141,12 +146,142 @@ fn restarts_do_not_change_the_series() {
             if model.ledger().master_data.clearing() {
                 continue;
             }
-            assert!(whole.has_sums_of(&view).unwrap(), "seed {seed}, index {index}: {whole:?}");
+            assert_eq!(check::difference(&view, whole.ends()).unwrap(), None, "seed {seed}, index {index}");
             restarted = History::decode(&restarted.encode()).unwrap();
-            restarted.advance(&view).unwrap();
+            assert_eq!(restarted.advance(&view).unwrap(), None, "seed {seed}, index {index}");
             assert_eq!((restarted.index, &restarted.series), (index, &whole.series), "seed {seed}");
             points += whole.series.values().map(|series| series.points().len()).sum::<usize>();
         }
     }
     assert!(points > 1_000, "{points}");
+}
+
+/// A constituency of the DPR with two parties, and a candidate of `party`.
+fn constituency(id: &str, party: &str) -> Contest {
+    let line = |(order, (name, party)): (u32, (&str, &str))| ContestOption {
+        id: order.to_string(),
+        name: name.to_owned(),
+        order,
+        color: None,
+        party: Some(party.to_owned()),
+    };
+    Contest {
+        id: ContestId::parse(id).unwrap(),
+        kind: "pdpr".to_owned(),
+        regions: vec![sample::region("11")],
+        options: (1..).zip([("A", "A"), ("B", "B"), ("Calon", party)]).map(line).collect(),
+        ..sample::contest()
+    }
+}
+
+fn amend(country: &Country, amendment: Amendment) {
+    for level in country.local().unwrap().ledger().unwrap().level + 1..=amendment.level_required() {
+        country.accept(Principal::System, Command::RaiseLevel { level });
+    }
+    country.accept(Principal::Operator, Command::Amend { amendment, reason: "SK".to_owned() });
+}
+
+/// Defines a contest, and reports a form with 10, 20 and 100 votes.
+fn count_in(country: &Country, contest: Contest) {
+    let submission = Submission { form: form([10, 20, 100]), ..Submission::default() };
+    let report = FormStep::Report { submission }.on(contest.id, station_codes()[0]);
+    country.accept(Principal::Operator, Command::DefineContest(contest));
+    country.accept(ADMIN, report);
+}
+
+fn national(id: &str) -> Place {
+    (ContestId::parse(id).unwrap(), RegionCode::NATION)
+}
+
+/// Reads the feed, and returns the newest votes of a series. The comparison with the sums must find no difference.
+fn end_of(history: &mut History, country: &Country, place: Place) -> Vec<u64> {
+    let view = country.local().unwrap();
+    history.advance(&*view).unwrap();
+    assert_eq!(check::difference(&*view, history.ends()).unwrap(), None);
+    history.series[&place].newest.votes.clone()
+}
+
+#[test]
+fn series_follow_a_candidate_to_the_corrected_party() {
+    let (country, mut history) = (Country::new(), History::default());
+    count_in(&country, constituency("pdpr-11", "A"));
+    assert_eq!(end_of(&mut history, &country, national("pdpr")), [110, 20]);
+    amend(&country, Amendment::CorrectContest(constituency("pdpr-11", "B")));
+    assert_eq!(end_of(&mut history, &country, national("pdpr")), [10, 120]);
+}
+
+#[test]
+fn votes_of_a_disqualified_candidate_follow_the_corrected_party_outside_an_election() {
+    let (country, mut history) = (Country::new(), History::default());
+    let contest = constituency("pdpr", "A");
+    let place = (contest.id, contest.region());
+    count_in(&country, contest);
+    amend(
+        &country,
+        Amendment::SetDisqualified { contest: place.0, option: "3".to_owned(), disqualified: true },
+    );
+    assert_eq!(end_of(&mut history, &country, place), [110, 20, 0]);
+    amend(&country, Amendment::CorrectContest(constituency("pdpr", "B")));
+    assert_eq!(end_of(&mut history, &country, place), [10, 120, 0]);
+}
+
+#[test]
+fn election_does_not_count_a_retired_contest_with_its_identifier() {
+    let (country, mut history) = (Country::new(), History::default());
+    count_in(&country, constituency("pdpr", "A"));
+    amend(&country, Amendment::RetireContest { contest: national("pdpr").0, successor: None });
+    count_in(&country, constituency("pdpr-11", "B"));
+    assert_eq!(end_of(&mut history, &country, national("pdpr")), [10, 120]);
+}
+
+async fn next_check(trends: &Trends) {
+    let before = trends.checks.load(Ordering::Relaxed);
+    let checked = async {
+        while trends.checks.load(Ordering::Relaxed) == before {
+            tokio::time::sleep(READ_INTERVAL).await;
+        }
+    };
+    tokio::time::timeout(CHECK_INTERVAL_MAX, checked).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn damaged_series_are_found_rebuilt_and_counted() {
+    let country = country(&[100, 110]);
+    count_in(&country, constituency("pdpr-11", "A"));
+    let contest = ContestId::parse("pdpr-11").unwrap();
+    amend(&country, Amendment::SetDisqualified { contest, option: "2".to_owned(), disqualified: true });
+    let (trends, _disk) = started(&country, None);
+    next_check(&trends).await;
+    let intact = trends.history.lock().encode();
+    let damages: [fn(&mut BTreeMap<Place, Series>); 5] = [
+        |series| series.get_mut(&national("ppwp")).unwrap().newest.votes[0] += 1,
+        |series| series.get_mut(&national("pdpr")).unwrap().newest.votes.reverse(),
+        |series| series.get_mut(&national("pdpr")).unwrap().newest.stations += 1,
+        |series| drop(series.remove(&(ppwp(), sample::region("1101")))),
+        |series| {
+            let without_forms = series.entry((ppwp(), sample::region("12"))).or_default();
+            without_forms.change(tally::ids::LogTime(1), None, Some(&[1]));
+        },
+    ];
+    for (rebuilds, damage) in (1..).zip(damages) {
+        damage(&mut trends.history.lock().series);
+        next_check(&trends).await;
+        next_check(&trends).await;
+        assert_eq!(trends.rebuilds.load(Ordering::Relaxed), rebuilds);
+        assert_eq!(trends.history.lock().encode(), intact);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn form_that_arrives_during_a_check_causes_no_rebuild() {
+    let country = country(&[100]);
+    let (trends, queries): (Arc<Trends>, Arc<dyn Queries>) = (Arc::default(), country.clone());
+    for code in &station_codes()[1..4] {
+        country.report_between(*code, form([110, 40, 20]));
+        assert_eq!(trends.check(&queries).await, Verdict::Equal);
+    }
+    assert!(matches!(
+        trends.points(&*country.local().unwrap(), ppwp(), RegionCode::NATION),
+        Err(ReadError::Stale)
+    ));
 }

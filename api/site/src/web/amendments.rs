@@ -1,17 +1,10 @@
-//! Displays amendments to master data: as notices at the top of a page, and as a history list further down.
+//! Displays amendments to master data: as a history list, and as the state of a withdrawn station.
 
-use std::collections::BTreeMap;
-
-use api_contract::ballot::ballot;
-use api_contract::dto::amendments::{AmendmentLine, ChangedValue, withdrawal_message};
-use api_reads::elections;
+use api_contract::dto::amendments::{AmendmentLine, ChangedValue};
 use api_reads::ports::{ReadError, StateView};
 use api_reads::regions::closed_children;
 use tally::amendment::{Subject, Withdrawal};
-use tally::contest::Contest;
-use tally::disqualification::Recipient;
 use tally::region::{Level, RegionCode};
-use tally::station::Station;
 
 use super::datetime::when;
 use super::number::omitted;
@@ -20,90 +13,11 @@ use super::number::omitted;
 /// them.
 const SHOWN_MAX: usize = 10;
 
-const VOID: &str = "Suaranya tidak dihitung untuk persentase, ambang batas, dan kursi.";
-
-#[derive(Clone, Debug)]
-pub(super) struct Notice {
-    pub(super) text: String,
-    /// URL of the page that replaces this one.
-    pub(super) successor: Option<String>,
-}
-
 /// One amendment, formatted for display.
 pub(super) struct Entry {
     pub(super) time: String,
     pub(super) changes: Vec<String>,
     pub(super) reason: Option<String>,
-}
-
-/// Notices about the rehearsal, the contest and the region.
-pub(super) fn notices(
-    view: &dyn StateView,
-    contest: &Contest,
-    region: RegionCode,
-) -> Result<Vec<Notice>, ReadError> {
-    let notice = |text: &str, successor| Notice { text: text.to_owned(), successor };
-    let mut notices = Vec::new();
-    if view.ledger()?.master_data.rehearsal.is_some() {
-        notices.push(notice("LATIHAN. Angka ini bukan hasil pemilu dan akan dihapus.", None));
-    }
-    if contest.status.retired {
-        let successor = contest.status.successor.map(|id| view.contest(&id)).transpose()?.flatten();
-        let address = successor.map(|contest| format!("/{}/{}", contest.id, contest.region()));
-        notices.push(notice("Pemilihan ini sudah ditutup. Formulirnya tetap dapat dibaca.", address));
-    }
-    notices.extend(disqualifications(view, contest, region).iter().map(|text| notice(text, None)));
-    if let Some(successor) = view.region(region)?.and_then(|region| region.successor) {
-        let address = contest.held_in(successor).then(|| format!("/{}/{successor}", contest.id));
-        notices.push(notice(&format!("Wilayah ini sudah dialihkan ke wilayah {successor}."), address));
-    }
-    Ok(notices)
-}
-
-/// Returns a notice for each disqualified option, giving the reason and what happens to the option's votes. The page of
-/// a whole election gets notices only for disqualified parties, not for candidates.
-pub(crate) fn disqualifications(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<String> {
-    let mut texts = Vec::new();
-    for (option, reason, to_party) in disqualified_options(contest) {
-        let effect = if to_party { "Suaranya dihitung untuk partainya." } else { VOID };
-        texts.push(format!("Nomor {option} dibatalkan. {effect} Alasan: {reason}"));
-    }
-    let mut parties: BTreeMap<_, Vec<&str>> = BTreeMap::new();
-    for part in elections::with_disqualified(view, contest, region) {
-        for line in part.contest.options.iter().filter(|option| option.is_party()) {
-            if let Some(mark) = part.contest.disqualification(&line.id) {
-                parties.entry((line.order, &line.name, &mark.reason)).or_default().push(&part.contest.name);
-            }
-        }
-    }
-    for ((number, name, reason), parts) in parties {
-        let place = if let [only] = parts[..] { only.to_owned() } else { format!("{} dapil", parts.len()) };
-        texts.push(format!("Nomor {number}. {name} dibatalkan di {place}. {VOID} Alasan: {reason}"));
-    }
-    let more = omitted(&texts, SHOWN_MAX);
-    texts.truncate(SHOWN_MAX);
-    texts
-        .extend((more > 0).then(|| format!("Ada {more} pembatalan lain; semuanya ada di /api/v1/contests.")));
-    texts
-}
-
-/// For each disqualified option: its number and name, the reason, and whether its party gets its votes.
-fn disqualified_options(contest: &Contest) -> Vec<(String, &str, bool)> {
-    if !contest.has_disqualified() {
-        return Vec::new();
-    }
-    let recipients = contest.recipients();
-    let marked = ballot(&contest.options).into_iter().filter_map(|choice| {
-        let to_party = matches!(recipients.get(choice.position), Some(Recipient::Party(_)));
-        Some((choice.line(), contest.disqualification(&choice.option.id)?.reason.as_str(), to_party))
-    });
-    marked.collect()
-}
-
-pub(super) fn withdrawal(station: &Station) -> Option<Notice> {
-    let withdrawal = station.withdrawal?;
-    let successor = withdrawal.successor().map(|code| format!("/tps/{code}"));
-    Some(Notice { text: withdrawal_message(withdrawal).indonesian(), successor })
 }
 
 /// The state label and the explanation that are shown for a withdrawn station's form.

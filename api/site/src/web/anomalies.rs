@@ -6,6 +6,7 @@ use api_contract::dto::anomalies::Anomaly;
 use api_contract::dto::text::grouped;
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
+use api_reads::standing::{Outlet, Standing};
 use askama::Template;
 use tally::contest::Contest;
 use tally::region::{RegionCode, StationCode};
@@ -54,25 +55,24 @@ pub(super) fn render(
     let Some(read) = api_reads::anomalies::read(view, contest, region, after, LINES_MAX)? else {
         return Ok(None);
     };
-    let Some(sums) = api_reads::results::read_sums(view, contest, region)? else { return Ok(None) };
+    let Some(standing) = Standing::read(view, Outlet::Anomalies, contest, region)? else { return Ok(None) };
     let mut above = navigation::steps(view, contest, region)?;
     above.pop();
     for step in &mut above {
         step.address = format!("/janggal{}", step.address);
     }
     let first = format!("/janggal/{}/{region}", contest.id);
-    let mut frame =
-        Frame::new(format!("Janggal di {} \u{2013} {}", sums.region.name, contest.name), conditions);
-    frame.notices = super::amendments::notices(view, contest, region)?;
+    let name = standing.region().name.clone();
+    let mut frame = Frame::of(format!("Janggal di {name} \u{2013} {}", contest.name), &standing, conditions);
     frame.data_address = Some(format!("/api/v1/anomalies/{}/{region}", contest.id));
     Ok(Some(AnomaliesPage {
         frame,
         contest_name: contest.name.clone(),
         above,
-        name: sums.region.name,
+        name,
         results: navigation::region_address(contest, region),
-        flagged: grouped(sums.progress.flagged),
-        held: grouped(sums.progress.held),
+        flagged: grouped(standing.progress().flagged()),
+        held: grouped(standing.progress().held()),
         later: after.is_some(),
         lines: read.items.into_iter().map(|item| line(view, item, contest)).collect(),
         next: read.next.map(|next| format!("{first}?sesudah={next}")),

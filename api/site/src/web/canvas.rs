@@ -42,6 +42,14 @@ impl Pen {
     pub(super) const fn flush_right(self) -> Self {
         Self { is_flush_right: true, ..self }
     }
+
+    /// Breaks a text at spaces into lines that are at most `width` pixels wide.
+    pub(super) fn wrap(self, text: &str, width: u32) -> Vec<String> {
+        let Ok(font) = FontRef::try_from_slice(self.font) else { return Vec::new() };
+        let font = font.as_scaled(f32::from(self.size));
+        let advance = |letter: char| font.h_advance(font.glyph_id(letter));
+        crate::wrap::wrap(text, |line| line.chars().map(advance).sum::<f32>() <= width as f32)
+    }
 }
 
 /// Parses `#RRGGBB`; grey for anything else.
@@ -56,17 +64,26 @@ pub(super) fn is_dark(color: &str) -> bool {
     channels.map(|(value, weight)| value * value * weight).sum::<u32>() < 255 * 255 * 2_100
 }
 
-pub(super) struct Canvas(RgbImage);
+pub(super) struct Canvas {
+    image: RgbImage,
+    /// The lines as they were drawn, because a test cannot read pixels.
+    #[cfg(test)]
+    pub(super) texts: Vec<String>,
+}
 
 impl Canvas {
     pub(super) fn new(width: u32, height: u32) -> Self {
-        Self(RgbImage::from_pixel(width, height, PAPER))
+        Self {
+            image: RgbImage::from_pixel(width, height, PAPER),
+            #[cfg(test)]
+            texts: Vec::new(),
+        }
     }
 
     pub(super) fn fill(&mut self, (left, top): (u32, u32), (width, height): (u32, u32), color: Rgb<u8>) {
-        for y in top..(top + height).min(self.0.height()) {
-            for x in left..(left + width).min(self.0.width()) {
-                self.0.put_pixel(x, y, color);
+        for y in top..(top + height).min(self.image.height()) {
+            for x in left..(left + width).min(self.image.width()) {
+                self.image.put_pixel(x, y, color);
             }
         }
     }
@@ -85,6 +102,8 @@ impl Canvas {
             }
             letters.push('\u{2026}');
         }
+        #[cfg(test)]
+        self.texts.push(letters.iter().collect());
         let mut x = if pen.is_flush_right { right as f32 - width } else { left as f32 };
         for letter in letters {
             let glyph =
@@ -101,7 +120,7 @@ impl Canvas {
 
     /// Blends `color` into a pixel. The opacity is rounded to 16 steps, which looks smooth and keeps the PNG small.
     fn blend(&mut self, (x, y): (u32, u32), color: Rgb<u8>, cover: f32) {
-        let Some(pixel) = self.0.get_pixel_mut_checked(x, y) else { return };
+        let Some(pixel) = self.image.get_pixel_mut_checked(x, y) else { return };
         let cover = ((cover * 16.0 + 0.5) as u16).min(16);
         for (channel, ink) in pixel.0.iter_mut().zip(color.0) {
             *channel = ((u16::from(ink) * cover + u16::from(*channel) * (16 - cover)) / 16) as u8;
@@ -112,6 +131,6 @@ impl Canvas {
         let mut bytes = Vec::new();
         let encoder =
             PngEncoder::new_with_quality(&mut bytes, CompressionType::Level(3), FilterType::NoFilter);
-        self.0.write_with_encoder(encoder).map(|()| bytes)
+        self.image.write_with_encoder(encoder).map(|()| bytes)
     }
 }

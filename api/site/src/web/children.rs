@@ -2,25 +2,19 @@
 //!
 //! Rows are in code order and include children without forms, so that gaps are visible.
 
-use api_contract::ballot::ballot;
-use api_contract::dto::results::{ResultChild, ResultRegionLine, ResultStationLine, ResultsPage, Totals};
 use api_contract::dto::text::grouped;
-use api_contract::words::count_kind_label;
+use api_contract::words;
 use api_reads::elections;
+use api_reads::number::UNKNOWN;
 use api_reads::ports::StateView;
-use tally::contest::Contest;
-use tally::region::RegionCode;
-use tally::station::TallyState;
+use api_reads::standing::{BallotLine, Child, Count, Place, Score, Standing};
+use tally::shares::FigureKind;
 
 use super::labels;
-use super::number::{Share, percent};
-use super::options::{COLUMNS_MAX, List, leaders, votes_at, votes_sum};
-use api_contract::labels::labels;
+use super::number::Share;
+use super::options::COLUMNS_MAX;
 
-/// Placeholder for a cell with nothing counted.
-const NOTHING: &str = "\u{2013}";
-
-pub(super) struct Child {
+pub(super) struct ChildRow {
     pub(super) name: String,
     pub(super) address: String,
     pub(super) cells: Vec<Cell>,
@@ -29,7 +23,7 @@ pub(super) struct Child {
     pub(super) votes: String,
     /// A region's progress or a station's state.
     pub(super) status: String,
-    /// For a region, the share of stations that have reported.
+    /// For a region, the share of stations that are in its sums.
     pub(super) share: Option<String>,
     pub(super) complete: bool,
     /// Warnings shown with the row.
@@ -47,102 +41,82 @@ pub(super) struct Cell {
     pub(super) leading: bool,
 }
 
-pub(super) fn rows(
-    view: &dyn StateView,
-    page: &ResultsPage,
-    contest: &Contest,
-    lists: &[List<'_>],
-) -> Vec<Child> {
-    let (choices, labels) = (ballot(&contest.options).into_iter(), labels(&contest.options));
-    let column = |position: usize| Some((position, labels.get(position)?.color.as_str()));
-    let order: Vec<(usize, &str)> = choices.filter_map(|choice| column(choice.position)).collect();
-    let target =
-        |code: &str| RegionCode::parse(code).map_or(contest, |code| elections::narrowed(view, contest, code));
-    let row = |child: &ResultChild| {
-        let (row, totals) = match child {
-            ResultChild::Region(line) => (
-                Child { name: page.label(line), ..region_row(line, target(&line.code), &order) },
-                Some(&line.totals),
-            ),
-            ResultChild::Station(line) => {
-                (station_row(line, target(&page.region.code), &order), line.totals.as_ref())
-            }
-        };
-        Child { leader: (order.len() > COLUMNS_MAX).then(|| leader(lists, totals)), ..row }
-    };
-    page.children.iter().map(row).collect()
+/// The options that get a column each; none if the ballot is too long for a table.
+pub(super) fn columns(standing: &Standing) -> &[BallotLine] {
+    if standing.lines().len() > COLUMNS_MAX { &[] } else { standing.lines() }
 }
 
-/// The party or candidate with the most votes, and its share.
-fn leader(lists: &[List<'_>], totals: Option<&Totals>) -> Cell {
-    let Some(totals) = totals else { return Cell::nothing() };
-    let leaders = leaders(lists, totals);
-    let Some(first) = leaders.first() else { return Cell::nothing() };
-    let cell = Cell::of(first.votes(totals), votes_sum(totals), &first.label.color);
-    if leaders.len() == 1 {
-        return Cell { detail: first.label.short_name.clone(), ..cell };
-    }
-    let numbers: Vec<String> = leaders.iter().map(|list| list.head.number()).collect();
-    Cell { detail: format!("Seri: nomor {}", numbers.join(", ")), bar: None, ..cell }
+pub(super) fn rows(view: &dyn StateView, standing: &Standing) -> Vec<ChildRow> {
+    standing.children().iter().map(|child| row(view, standing, child)).collect()
 }
 
-impl Cell {
-    fn nothing() -> Self {
-        Self { percent: NOTHING.to_owned(), ..Self::default() }
-    }
-
-    fn of(votes: u64, whole: u64, color: &str) -> Self {
-        let bar = Share::of(votes, whole).map(|share| (share.length(), color.to_owned()));
-        Self { detail: grouped(votes), bar, percent: percent(votes, whole), leading: false }
-    }
-}
-
-fn region_row(line: &ResultRegionLine, contest: &Contest, order: &[(usize, &str)]) -> Child {
-    let progress = &line.progress;
+fn row(view: &dyn StateView, standing: &Standing, child: &Child) -> ChildRow {
+    let (contest, count, progress) = (standing.contest(), &child.count, child.count.progress());
     let mark = |count: u64, word| (count > 0).then(|| format!("{} {word}", grouped(count)));
-    let marks = [mark(progress.held, "ditahan"), mark(progress.flagged, "ditandai")];
-    Child {
-        name: line.name.clone(),
-        leader: None,
-        address: format!("/{}/{}", contest.id, line.code),
-        cells: cells(Some(&line.totals), order),
-        votes: grouped(if order.is_empty() { line.totals.valid } else { votes_sum(&line.totals) }),
-        status: format!("{} dari {}", grouped(progress.reported), grouped(progress.stations)),
-        share: Share::of_progress(progress.reported, progress.stations).map(Share::text),
-        complete: progress.stations > 0 && progress.reported == progress.stations,
+    let (name, address, status, share, marks) = match child.place {
+        Place::Region { code, .. } => (
+            standing.label(child),
+            format!("/{}/{code}", elections::narrowed(view, contest, code).id),
+            progress.fraction(),
+            progress.share().map(Share::text),
+            [mark(progress.held(), "ditahan"), mark(progress.flagged(), "ditandai")],
+        ),
+        Place::Station { code, state, flags, count_kind, .. } => (
+            child.name.clone(),
+            format!("/tps/{code}/{}", elections::narrowed(view, contest, code.village()).id),
+            labels::state(state).to_owned(),
+            None,
+            [count_kind.map(|kind| words::count_kind(kind).to_owned()), mark(flags, "tanda")],
+        ),
+    };
+    let votes = match count.on_forms() {
+        None => UNKNOWN.to_owned(),
+        // An election without parties has no options of its own.
+        Some(_) if standing.lines().is_empty() => count.figure(FigureKind::Valid).to_string(),
+        Some(_) => grouped(count.votes()),
+    };
+    ChildRow {
+        name,
+        address,
+        cells: cells(count, columns(standing)),
+        leader: (standing.lines().len() > COLUMNS_MAX).then(|| leader(standing, count)),
+        votes,
+        status,
+        share,
+        complete: progress.is_complete(),
         marks: marks.into_iter().flatten().collect(),
     }
 }
 
-fn station_row(line: &ResultStationLine, contest: &Contest, order: &[(usize, &str)]) -> Child {
-    let state = TallyState::ALL.into_iter().find(|state| state.name() == line.state);
-    let flags = (line.flags > 0).then(|| format!("{} tanda", grouped(line.flags)));
-    let kind = line.count_kind.as_deref().map(|kind| count_kind_label(Some(kind)).to_owned());
-    let marks = kind.into_iter().chain(flags).collect();
-    let totals = line.totals.as_ref();
-    Child {
-        name: line.name.clone(),
-        leader: None,
-        address: format!("/tps/{}/{}", line.code, contest.id),
-        cells: cells(totals, order),
-        votes: totals.map_or_else(|| NOTHING.to_owned(), |totals| grouped(votes_sum(totals))),
-        status: labels::state(state).to_owned(),
-        share: None,
-        complete: totals.is_some(),
-        marks,
+/// The party or candidate with the most votes, and its share.
+fn leader(standing: &Standing, count: &Count) -> Cell {
+    let leaders = standing.leaders(count);
+    let Some(first) = leaders.first() else { return Cell::nothing() };
+    let cell = Cell::of(count.score(first), &first.head);
+    if leaders.len() == 1 {
+        return Cell { detail: first.head.label.short_name.clone(), ..cell };
     }
+    let numbers: Vec<&str> = leaders.iter().map(|one| one.head.number.as_str()).collect();
+    Cell { detail: format!("Seri: nomor {}", numbers.join(", ")), bar: None, ..cell }
 }
 
-/// A cell for each option, or none at all when the ballot is too long for a table.
-fn cells(totals: Option<&Totals>, order: &[(usize, &str)]) -> Vec<Cell> {
-    if order.len() > COLUMNS_MAX {
-        return Vec::new();
-    }
-    let most = order.iter().filter_map(|(position, _)| Some(votes_at(totals?, *position))).max();
-    let cell = |(position, color): &(usize, &str)| {
-        let Some(totals) = totals else { return Cell::nothing() };
-        let votes = votes_at(totals, *position);
-        Cell { leading: votes > 0 && Some(votes) == most, ..Cell::of(votes, votes_sum(totals), color) }
+fn cells(count: &Count, columns: &[BallotLine]) -> Vec<Cell> {
+    let most = columns.iter().map(|line| count.option(line.position).votes).max().filter(|most| *most > 0);
+    let cell = |line: &BallotLine| {
+        let score = count.option(line.position);
+        let cell = Cell { leading: Some(score.votes) == most, ..Cell::of(score, line) };
+        if count.on_forms().is_some() { cell } else { Cell::nothing() }
     };
-    order.iter().map(cell).collect()
+    columns.iter().map(cell).collect()
+}
+
+impl Cell {
+    fn nothing() -> Self {
+        Self { percent: UNKNOWN.to_owned(), ..Self::default() }
+    }
+
+    fn of(score: Score, line: &BallotLine) -> Self {
+        let bar = score.share().map(|share| (share.length(), line.label.color.clone()));
+        Self { detail: grouped(score.votes), bar, percent: score.percent(), leading: false }
+    }
 }

@@ -45,7 +45,6 @@ pub(super) fn read(
 
 fn lines(contestants: Vec<Contestant>, options: &[OptionLine]) -> Vec<ComparisonLine> {
     let all_then = contestants.iter().map(|one| u64::from(one.votes)).sum::<u64>();
-    let all_now = options.iter().map(|option| option.count).sum::<u64>();
     let line = |Contestant { name, votes, number_now }| {
         let votes = u64::from(votes);
         let successor = options.iter().find(|option| {
@@ -55,7 +54,7 @@ fn lines(contestants: Vec<Contestant>, options: &[OptionLine]) -> Vec<Comparison
             )
         });
         let now = successor.and_then(|option| {
-            let (then, now) = (Share::of(votes, all_then)?, Share::of(option.count, all_now)?);
+            let (then, now) = (Share::of(votes, all_then)?, option.share?);
             let change = points_between(now.basis_points() - then.basis_points());
             Some((option.number.clone(), now.text(), change))
         });

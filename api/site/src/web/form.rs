@@ -6,6 +6,7 @@ use api_contract::ballot::ballot;
 use api_contract::dto::flags::{Flag, Subject};
 use api_contract::dto::text::{grouped, station_name};
 use api_reads::elections;
+use api_reads::notices::Notices;
 use api_reads::ports::{ReadError, StateView};
 use askama::Template;
 use tally::contest::Contest;
@@ -132,8 +133,8 @@ pub(super) fn render(
     frame.next_poll_ms = conditions.next_poll_ms;
     frame.data_address = Some(format!("/api/v1/stations/{code}/{}", contest.id));
     frame.index = events.last().map_or(0, |event| event.index);
-    frame.notices = amendments::notices(view, contest, code.village())?;
-    frame.notices.extend(amendments::withdrawal(&station));
+    frame.notices = Notices::read(view, contest, code.village())?;
+    frame.notices.add_station(&station);
     let withdrawn = station.withdrawal.map(amendments::withdrawn_state);
     for choice in &mut choices {
         let other = view.tally(&choice.contest, code)?;
@@ -142,7 +143,9 @@ pub(super) fn render(
             Some(withdrawn.map_or_else(|| labels::state(other.map(|tally| tally.state)), |(state, _)| state));
     }
     let kept = tally.as_ref().map(|tally| tally.state);
-    let (state, state_meaning) = withdrawn.unwrap_or((labels::state(kept), labels::state_meaning(kept)));
+    let is_undone = events.last().is_some_and(Event::undoes_report);
+    let meaning = if is_undone { labels::UNDONE_MEANING } else { labels::state_meaning(kept) };
+    let (state, state_meaning) = withdrawn.unwrap_or((labels::state(kept), meaning));
     frame.preview = Some(preview(tally.as_ref(), contest, state_meaning));
     let complaint_rows = view.complaints(&contest.id, code)?;
     let (complaints, complaints_older) = complaints::lines(&complaint_rows, contest, zone);
@@ -216,11 +219,11 @@ pub(super) fn paper(form: &Form, contest: &Contest) -> Paper {
     let all = people(all, turnout.map(|part| part.total));
     Paper {
         voters: vec![
-            people(registered, form.registered),
+            PeopleRow { total: format_count(form.voter_list()), ..people(registered, form.registered) },
             people(dpt, turnout.map(|part| part.dpt)),
             people(dptb, turnout.map(|part| part.dptb)),
             people(dpk, turnout.map(|part| part.dpk)),
-            PeopleRow { sum: true, ..all },
+            PeopleRow { total: format_count(form.voted()), sum: true, ..all },
         ],
         ballots: vec![
             count(received, ballots.map(|part| part.received)),
@@ -256,11 +259,11 @@ fn history(events: &[Event], contest: &Contest, zone: Zone) -> Vec<EventLine> {
     let line = |event: &Event| {
         let digest = hex(&event.digest.0);
         EventLine {
-            kind: labels::event(event.kind),
+            kind: if event.is_undo() { labels::undo(event.kind) } else { labels::event(event.kind) },
             count_kind: (event.count_kind.is_irregular() || event.count_kind == CountKind::Unmarked)
                 .then(|| api_contract::words::count_kind(event.count_kind)),
             revision: event.revision,
-            state: labels::state(Some(event.state)),
+            state: labels::state(Some(event.state).filter(|_| !event.undoes_report())),
             time: datetime::format(event.at, zone),
             role: api_contract::words::role(event.role),
             index: grouped(event.index),

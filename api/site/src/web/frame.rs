@@ -2,12 +2,13 @@
 //!
 //! This module alone decides when a page is marked as stale.
 
-use api_contract::limits::{LEADER_AGE_MS_MAX, NEXT_POLL_MS};
-
-use super::amendments::Notice;
-use super::assets;
 use api_contract::demo;
+use api_contract::limits::{LEADER_AGE_MS_MAX, NEXT_POLL_MS};
+use api_reads::notices::{NoticeKind, Notices};
 use api_reads::ports::Freshness;
+use api_reads::standing::Standing;
+
+use super::assets;
 
 /// Whether to show the staleness warning. A `leader_age_ms` of -1 means that the node has had no contact with a leader
 /// yet.
@@ -54,8 +55,7 @@ pub(super) struct Frame {
     pub(super) next_poll_ms: u32,
     /// Log index of the last change to the page's data; 0 if it depends on no form.
     pub(super) index: u64,
-    /// Notices below the banner.
-    pub(super) notices: Vec<Notice>,
+    pub(super) notices: Notices,
     /// URL of the same data as JSON, if any.
     pub(super) data_address: Option<String>,
     pub(super) preview: Option<Preview>,
@@ -67,12 +67,17 @@ pub(super) struct Frame {
 }
 
 impl Frame {
-    /// The warnings to show with results that appear outside their page, such as in a link preview.
+    /// All notices in one line, for results that appear outside their page, such as in a link preview.
     pub(super) fn caveat(&self) -> String {
-        let late = self.stale.then_some("Data tertunda.");
-        let warnings = [self.demo, self.notices.first().map(|notice| notice.text.as_str())];
-        let usual = (warnings == [None; 2]).then_some("Hasil sementara, bukan hasil resmi.");
-        [late].into_iter().chain(warnings).chain([usual]).flatten().collect::<Vec<_>>().join(" ")
+        let late = if self.stale { "Data tertunda. " } else { "" };
+        format!("{late}{}", self.notices.brief())
+    }
+
+    /// The frame of a page that shows a standing.
+    pub(super) fn of(title: String, standing: &Standing, conditions: Conditions) -> Self {
+        let notices = standing.notices().clone();
+        let demo = notices.has(NoticeKind::Demo);
+        Self { index: standing.index(), notices, ..Self::new(title, Conditions { demo, ..conditions }) }
     }
 
     pub(super) fn new(title: String, conditions: Conditions) -> Self {
@@ -82,7 +87,7 @@ impl Frame {
             demo: conditions.demo.then_some(demo::NOTICE),
             next_poll_ms: 0,
             index: 0,
-            notices: Vec::new(),
+            notices: Notices::of_site(conditions.demo),
             data_address: None,
             preview: None,
             detail_style: &assets::DETAIL_STYLE.address,

@@ -63,6 +63,19 @@ pub(super) const fn state_meaning(state: Option<TallyState>) -> &'static str {
     }
 }
 
+/// The label of an event that undoes an import. Such an event is a withdrawal or a correction.
+pub(super) const fn undo(kind: EventKind) -> &'static str {
+    if matches!(kind, EventKind::Withdrawal) {
+        "Impor dibatalkan: formulirnya tidak berlaku"
+    } else {
+        "Impor dibatalkan: formulir sebelumnya berlaku lagi"
+    }
+}
+
+/// Explains why a station has no form although its history has one.
+pub(super) const UNDONE_MEANING: &str =
+    "Formulir dari impor sudah dibatalkan dan tidak dijumlahkan. TPS ini menunggu laporan petugas.";
+
 pub(super) const fn event(kind: EventKind) -> &'static str {
     match kind {
         EventKind::Report => "Formulir dikirim",

@@ -1,14 +1,17 @@
 //! The link preview of a region's page, which messaging apps show.
 
+use api_reads::notices::NoticeKind;
+use api_reads::standing::Standing;
+
 use super::frame::Preview;
 use super::options::{self, OptionLine};
 
-const PREVIEW_OPTIONS_MAX: usize = 4;
+pub(super) const PREVIEW_OPTIONS_MAX: usize = 4;
 const PREVIEW_NAME_CHARS_MAX: usize = 36;
 
-/// The options that a preview names, in the order of the ballot.
-pub(super) fn previewed(options: &[OptionLine]) -> Vec<&OptionLine> {
-    options::most_voted(options.iter().collect(), PREVIEW_OPTIONS_MAX, |option| option.count)
+/// The `count_max` options with the most votes, in the order of the ballot.
+pub(super) fn previewed(options: &[OptionLine], count_max: usize) -> Vec<&OptionLine> {
+    options::most_voted(options.iter().collect(), count_max, |option| option.count)
 }
 
 /// Truncates `text` to `chars_max` characters. A truncated text ends in "...".
@@ -20,15 +23,25 @@ fn shortened(text: &str, chars_max: usize) -> String {
     format!("{}...", kept.trim_end())
 }
 
-/// `progress` is the share of stations that reported. `picture` is a URL that ends with the picture's version.
-pub(super) fn of(options: &[OptionLine], progress: &str, picture: &str) -> Preview {
-    let shares = previewed(options).into_iter().filter(|option| option.count > 0).map(|option| {
+/// The preview's text and picture. The layout adds the notices to the text.
+pub(super) fn of(standing: &Standing, options: &[OptionLine], site_url: &str) -> Preview {
+    let named = previewed(options, PREVIEW_OPTIONS_MAX).into_iter().filter(|option| option.count > 0);
+    let shares = named.map(|option| {
         let name = shortened(&option.short_name, PREVIEW_NAME_CHARS_MAX);
         format!(" {}. {name}: {}.", option.number, option.percent)
     });
-    let description = format!("{progress} TPS masuk.{}", shares.collect::<String>());
-    // Messaging apps cache pictures by URL. A disqualification changes the picture, so it must also change the URL.
+    let description = format!("{}.{}", standing.progress().sentence(), shares.collect::<String>());
+    // Messaging apps cache pictures by URL. An amendment changes the picture, so it must also change the URL.
     let marked = options.iter().filter(|option| option.disqualified.is_some());
-    let marks: Vec<String> = marked.map(|option| format!("-{}-{}", option.number, option.count)).collect();
-    Preview { description, picture: Some(format!("{picture}{}", marks.concat())) }
+    let mut marks: Vec<String> =
+        marked.map(|option| format!("-{}-{}", option.number, option.count)).collect();
+    let amendments = [NoticeKind::Closed, NoticeKind::Disqualified, NoticeKind::Dissolved].into_iter();
+    marks.extend(
+        amendments.filter(|kind| standing.notices().has(*kind)).map(|kind| format!("-{}", kind.name())),
+    );
+    let (id, code, index) = (standing.contest().id, standing.code(), standing.index());
+    Preview {
+        description,
+        picture: Some(format!("{site_url}/gambar/{id}/{code}.png?v={index}{}", marks.concat())),
+    }
 }

@@ -6,6 +6,7 @@
 use api_contract::ballot::ballot;
 use api_contract::dto::text::{grouped, station_name};
 use api_reads::elections;
+use api_reads::notices::Notices;
 use api_reads::ports::{ReadError, StateView};
 use askama::Template;
 use tally::contest::Contest;
@@ -19,10 +20,10 @@ use transparency::totals::Sums;
 use super::datetime::{self, Zone};
 use super::form::{self, Paper};
 use super::frame::{Conditions, Frame};
+use super::labels;
 use super::navigation::{self, Step};
 use super::options::COLUMNS_MAX;
 use super::seal::{self, Seal};
-use super::{amendments, labels};
 
 const NO_FORM: &str = "Formulir TPS ini belum diterima, jadi belum ada yang bisa dibuktikan.";
 const UNSEALED: &str = "Perubahan terakhir formulir ini belum disegel. Muat ulang beberapa detik lagi.";
@@ -95,8 +96,8 @@ pub(super) fn render(
     }
     let (name, above) = (station_name(&station), navigation::steps(view, contest, code.village())?);
     let mut frame = Frame::new(format!("Periksa sendiri: {name} \u{2013} {}", contest.name), conditions);
-    frame.notices = amendments::notices(view, contest, code.village())?;
-    frame.notices.extend(amendments::withdrawal(&station));
+    frame.notices = Notices::read(view, contest, code.village())?;
+    frame.notices.add_station(&station);
     let places = above.iter().map(|step| (step.level, step.name.clone()));
     let proof = proof(view, contest, code, places.chain([("TPS", name.clone())]).collect())?;
     let contest_name = contest.name.clone();
@@ -179,8 +180,11 @@ fn totals(
 }
 
 fn numbers(sums: &Sums, contest: &Contest) -> Vec<(String, String)> {
-    let mut numbers =
-        vec![("TPS masuk".to_owned(), sums.reported), ("Suara sah".to_owned(), sums.totals.valid)];
+    // The signed sums do not say which forms lack their valid votes, so the step shows the options' votes instead.
+    let mut numbers = vec![
+        ("TPS masuk".to_owned(), sums.reported.saturating_sub(sums.held)),
+        ("Suara semua peserta".to_owned(), sums.totals.votes.iter().sum()),
+    ];
     if contest.options.len() <= COLUMNS_MAX {
         numbers.extend(ballot(&contest.options).iter().map(|choice| {
             let votes = sums.totals.votes.get(choice.position).copied().unwrap_or_default();

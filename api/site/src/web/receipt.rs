@@ -4,6 +4,7 @@
 //! The receipt code does not identify a contest, so it is compared with the station's forms in every contest.
 
 use api_contract::dto::text::station_name;
+use api_reads::notices::Notices;
 use api_reads::ports::{ReadError, StateView};
 use askama::Template;
 use sms::answer::RECEIPT_DIGEST_DIGITS;
@@ -103,7 +104,9 @@ fn matching(
         revision: event.revision,
         newest_revision: newest.revision,
         time: datetime::format(event.at, Zone::of(station.code.village())),
-        state_meaning: withdrawn.unwrap_or_else(|| labels::state_meaning(Some(newest.state))),
+        state_meaning: withdrawn
+            .or_else(|| newest.undoes_report().then_some(labels::UNDONE_MEANING))
+            .unwrap_or_else(|| labels::state_meaning(Some(newest.state))),
         partial: event.form.as_ref().is_some_and(Form::partial),
         form: event.form.as_ref().map(|form| form::paper(form, contest)),
     })
@@ -142,13 +145,13 @@ impl ReceiptPage {
         for contest in contests {
             let events = view.events(&contest.id, code.station)?;
             if let Some(revision) = matching(&code, &station, contest, &events) {
-                self.frame.notices = amendments::notices(view, contest, village)?;
+                self.frame.notices = Notices::read(view, contest, village)?;
                 self.matches.push(revision);
             } else if events.iter().any(|event| event.revision == code.revision) {
                 cause = OTHER_DIGEST;
             }
         }
-        self.frame.notices.extend(amendments::withdrawal(&station));
+        self.frame.notices.add_station(&station);
         Ok(self.matches.is_empty().then_some(cause))
     }
 }

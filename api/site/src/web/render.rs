@@ -2,6 +2,7 @@
 
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
+use api_reads::standing::{Outlet, Standing};
 use askama::Template;
 use bytes::Bytes;
 use tally::contest::Contest;
@@ -10,6 +11,7 @@ use tally::region::{RegionCode, StationCode};
 
 use super::frame::Conditions;
 use super::navigation::default_contest;
+use super::summary::Summary;
 use super::target::Target;
 use super::{about, anomalies, form, notice, picture, region, seats, sharing};
 
@@ -64,19 +66,14 @@ pub fn render(
         Target::Seats(id, region) => {
             output(Subject::Region(id, region), seats::render(view, id, region, conditions)?)
         }
-        Target::Embed(id, code) | Target::Screen(id, code) | Target::Picture(id, code) => {
-            let Some(contest) = elections::find(view, &id)? else { return Ok(None) };
-            let contest =
-                if contest.options.is_empty() { elections::narrowed(view, &contest, code) } else { &contest };
-            let Some(page) = region::render(view, contest, code, conditions)? else { return Ok(None) };
-            let body = if matches!(target, Target::Picture(..)) {
-                picture::png(&page)?
-            } else if matches!(target, Target::Screen(..)) {
-                html(&sharing::ScreenPage::of(page))?
-            } else {
-                html(&sharing::EmbedPage::of(page, code))?
-            };
-            Ok(Some(PageOutput { subject: Subject::Region(contest.id, code), body }))
+        Target::Embed(id, code) => shared(view, Outlet::Embed, (id, code), conditions, |summary| {
+            html(&sharing::EmbedPage::of(summary))
+        }),
+        Target::Screen(id, code) => shared(view, Outlet::Television, (id, code), conditions, |summary| {
+            html(&sharing::ScreenPage::of(summary))
+        }),
+        Target::Picture(id, code) => {
+            shared(view, Outlet::Picture, (id, code), conditions, |summary| picture::png(&summary))
         }
         Target::About => output(Subject::MasterData, Some(about::page(conditions))),
         Target::Form(station, id) => match elections::find(view, &id)? {
@@ -86,6 +83,22 @@ pub fn render(
             None => Ok(None),
         },
     }
+}
+
+/// Renders a region's result for use outside the site.
+fn shared(
+    view: &dyn StateView,
+    outlet: Outlet,
+    (id, code): (ContestId, RegionCode),
+    conditions: Conditions,
+    render: impl FnOnce(Summary) -> Result<Bytes, ReadError>,
+) -> Result<Option<PageOutput>, ReadError> {
+    let Some(contest) = elections::find(view, &id)? else { return Ok(None) };
+    let contest =
+        if contest.options.is_empty() { elections::narrowed(view, &contest, code) } else { &contest };
+    let Some(standing) = Standing::read(view, outlet, contest, code)? else { return Ok(None) };
+    let body = render(Summary::of(view, &standing, conditions))?;
+    Ok(Some(PageOutput { subject: Subject::Region(contest.id, code), body }))
 }
 
 fn region_page(

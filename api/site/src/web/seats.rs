@@ -1,9 +1,12 @@
-//! The page of a council's estimated seats, with the calculation for each constituency.
+//! The page of the estimated seats of a council or the DPD, with each constituency's calculation and seat holders.
 
-use api_contract::dto::seats::{PartySeats, SeatAllocation, SeatQuotient, SeatsPage};
+use api_contract::dto::seats::{
+    PartySeats, SeatAllocation, SeatCandidate, SeatHolders, SeatQuotient, SeatsPage,
+};
 use api_contract::dto::text::grouped;
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
+use api_reads::standing::{Outlet, Progress, Standing};
 use askama::Template;
 use tally::contest::Contest;
 use tally::ids::ContestId;
@@ -22,9 +25,10 @@ use api_contract::labels::{OptionLabel, labels};
 pub(super) struct EstimatePage {
     frame: Frame,
     council: &'static str,
+    has_parties: bool,
     page: SeatsPage,
     time: Option<String>,
-    reported: String,
+    counted: String,
     all_votes: u64,
     threshold: String,
     seats: u64,
@@ -80,6 +84,35 @@ impl EstimatePage {
         super::options::disqualified(party.votes_on_forms?, party.votes)
     }
 
+    /// The candidate who would hold the seat that a quotient wins. A party's nth seat goes to its nth candidate.
+    fn holder<'p>(&self, part: &'p SeatAllocation, quotient: &SeatQuotient) -> Option<&'p SeatCandidate> {
+        let list = part.holders.iter().find(|list| list.party.as_ref() == Some(&quotient.party))?;
+        list.elected.get(usize::try_from(quotient.divisor / 2).ok()?)
+    }
+
+    /// Explains the seats of a list that have no holder.
+    fn open_seats(&self, list: &SeatHolders) -> Option<String> {
+        let label = list.party.as_deref().and_then(|party| self.label(party));
+        let party = label.map(|label| format!(" {}", label.short_name)).unwrap_or_default();
+        let cause = match list.open.as_deref()? {
+            SeatHolders::TIE => {
+                let names: Vec<&str> = list.tied.iter().map(|candidate| candidate.name.as_str()).collect();
+                let votes = grouped(list.tied.first()?.votes);
+                format!(
+                    "seri dengan {votes} suara ({}). Jika tetap seri, KPU menentukannya menurut sebaran suara",
+                    names.join("; ")
+                )
+            }
+            SeatHolders::NO_CANDIDATES => "calonnya lebih sedikit daripada kursinya".to_owned(),
+            _ => "calon yang tersisa belum mendapat suara".to_owned(),
+        };
+        Some(format!("{} kursi{party} belum terisi: {cause}.", list.open_seats()))
+    }
+
+    fn progress(&self, part: &SeatAllocation) -> Option<String> {
+        part.progress.clone().map(|progress| Progress::from(progress).counts())
+    }
+
     fn is_tied(&self, part: &SeatAllocation) -> bool {
         undecided(part) > 0
     }
@@ -96,10 +129,8 @@ pub(super) fn address(
     region: RegionCode,
 ) -> Result<Option<String>, ReadError> {
     let Some(election) = elections::related(view, &contest.id) else { return Ok(None) };
-    let council = region.ancestry().find(|above| Some(above.level()) == election.kind().council);
-    let Some(council) = council else { return Ok(None) };
-    Ok(api_reads::seats::council(view, election, council)?
-        .map(|seats| format!("/kursi/{}/{council}", seats.plan.election)))
+    let region = api_reads::seats::estimated_region(view, election, region)?;
+    Ok(region.map(|region| format!("/kursi/{}/{region}", election.summary().id)))
 }
 
 pub(super) fn render(
@@ -113,17 +144,19 @@ pub(super) fn render(
         return Ok(None);
     };
     let council = election.kind().name;
+    let Some(standing) = Standing::read(view, Outlet::Seats, election.summary(), region)? else {
+        return Ok(None);
+    };
     let mut frame =
-        Frame::new(format!("Perkiraan kursi {council} \u{2013} {}", page.region.name), conditions);
+        Frame::of(format!("Perkiraan kursi {council} \u{2013} {}", page.region.name), &standing, conditions);
     frame.next_poll_ms = conditions.next_poll_ms;
-    frame.notices = super::amendments::notices(view, election.summary(), region)?;
     frame.data_address = Some(format!("/api/v1/seats/{id}/{region}"));
-    frame.index = page.as_of.index;
     Ok(Some(EstimatePage {
         frame,
         council,
+        has_parties: election.kind().council.is_some(),
         time: page.as_of.at.as_deref().map(|at| when(at, &page.region.code)),
-        reported: format!("{} dari {}", grouped(page.progress.reported), grouped(page.progress.stations)),
+        counted: standing.progress().counts(),
         all_votes: page.parties.iter().map(|party| party.votes).sum(),
         threshold: percent(page.threshold_basis_points.into(), WHOLE_BASIS_POINTS.into()),
         seats: page.constituencies.iter().map(|part| u64::from(part.seats)).sum(),

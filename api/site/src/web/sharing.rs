@@ -1,27 +1,26 @@
 //! A region's result for use elsewhere: a page for an iframe on another site, and one for television.
 
 use askama::Template;
-use tally::region::RegionCode;
 
 use super::frame::Frame;
 use super::number::omitted;
 use super::options;
-use super::region::RegionPage;
+use super::summary::Summary;
 
 /// Maximum number of ballot options that the page for television shows.
 const SCREEN_OPTIONS_MAX: usize = 8;
 
+/// The page for an iframe. Its notices come first, because the other site may cut off its end.
 #[derive(Template)]
 #[template(path = "embed.html")]
 pub(super) struct EmbedPage {
     frame: Frame,
-    region: RegionPage,
-    code: RegionCode,
+    region: Summary,
 }
 
 impl EmbedPage {
-    pub(super) fn of(region: RegionPage, code: RegionCode) -> Self {
-        Self { frame: Frame { preview: None, ..region.frame.clone() }, region, code }
+    pub(super) fn of(region: Summary) -> Self {
+        Self { frame: Frame { preview: None, ..region.frame.clone() }, region }
     }
 }
 
@@ -30,13 +29,13 @@ impl EmbedPage {
 #[template(path = "screen.html")]
 pub(super) struct ScreenPage {
     frame: Frame,
-    region: RegionPage,
+    region: Summary,
     /// Number of options that did not fit on the screen.
     others: usize,
 }
 
 impl ScreenPage {
-    pub(super) fn of(mut region: RegionPage) -> Self {
+    pub(super) fn of(mut region: Summary) -> Self {
         let others = omitted(&region.options, SCREEN_OPTIONS_MAX);
         region.options = options::most_voted(region.options, SCREEN_OPTIONS_MAX, |option| option.count);
         Self { frame: Frame { preview: None, ..region.frame.clone() }, region, others }

@@ -1,5 +1,7 @@
 //! Tests of the pages on the sample country.
 
+mod outlets;
+
 use std::sync::Arc;
 
 use api_reads::blocking::BlockingPool;
@@ -9,8 +11,12 @@ use api_reads::slots::SlotPool;
 use axum::body::Body;
 use http::{Request, StatusCode};
 use http_body_util::BodyExt as _;
+use tally::command::FormStep;
+use tally::form::{Form, People};
 use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
+use tally::rules::RuleSet;
+use tally::sample::ADMIN;
 use tally::station::Submission;
 use tower::ServiceExt as _;
 
@@ -156,7 +162,27 @@ fn village_page_shows_the_state_of_each_station() {
     assert!(shown.contains("Ditahan"), "{shown}");
     assert!(shown.contains("Belum masuk"), "{shown}");
     assert!(shown.contains("1 ditahan, tidak dijumlahkan"), "{shown}");
-    assert!(shown.contains("1 dari 3 TPS masuk"), "{shown}");
+    assert!(shown.contains("0 dari 3 TPS masuk") && shown.contains("2 belum masuk"), "{shown}");
+}
+
+#[test]
+fn turnout_ignores_forms_whose_voter_list_is_missing_or_zero() {
+    let whole = form([90, 70, 45]);
+    for registered in [None, Some(People::default())] {
+        let (country, stations) = (Country::new(), station_codes());
+        country.report(stations[0], form([100, 60, 45]));
+        let (form, reason) = (Form { registered, ..whole.clone() }, Some("sesuai formulir".to_owned()));
+        let submission = Submission { form, confirm: RuleSet(!1), reason, ..Submission::default() };
+        country.accept(ADMIN, FormStep::Report { submission }.on(ppwp(), stations[1]));
+        // The rule that compares the voter list with the register may hold the form.
+        country.attempt(
+            ADMIN,
+            FormStep::Release { revision: 1, reason: "benar".to_owned() }.on(ppwp(), stations[1]),
+        );
+        let shown = text(&page(&country, "/ppwp/11"));
+        let figures = "hak pilih 420 75,00% dari 1 formulir yang memuat kedua angkanya Pemilih dalam DPT 280 dari 1 formulir";
+        assert!(shown.contains(figures), "{shown}");
+    }
 }
 
 #[test]

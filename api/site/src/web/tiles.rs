@@ -5,14 +5,13 @@
 
 use std::ops::Range;
 
-use api_contract::dto::results::{ResultChild, ResultRegionLine, ResultsPage};
-use api_contract::dto::text::grouped;
+use api_reads::number::{Share, UNKNOWN};
+use api_reads::standing::{Child, Contestant, Standing};
 
 use super::canvas::is_dark;
-use super::headline::ABROAD;
-use super::number::{Share, percent};
-use super::options::{List, leaders};
 
+/// The region code of the votes abroad. They do not count as a province.
+const ABROAD: &str = "99";
 /// `SIDE` is the side length of a tile, and `INNER` is the side length of its visible part. Both are in SVG units.
 const SIDE: u32 = 48;
 const INNER: u64 = 46;
@@ -87,7 +86,7 @@ pub(super) struct Tile {
     pub(super) title: String,
     pub(super) left: u32,
     pub(super) top: u32,
-    /// `filled` and `progress` both show the share of stations that reported: `filled` as the height of the tile's
+    /// `filled` and `progress` both show the share of stations in the sums: `filled` as the height of the tile's
     /// filled part, `progress` in whole percent.
     pub(super) filled: u64,
     pub(super) progress: u64,
@@ -105,38 +104,39 @@ pub(super) struct LegendLine {
     pub(super) places: String,
 }
 
-/// The map for a page whose children are provinces; `None` if fewer than two have a tile. If `lists` is empty, the map
-/// shows only the progress.
-pub(super) fn map(page: &ResultsPage, lists: &[List<'_>]) -> Option<TileMap> {
-    let placed = page.children.iter().filter_map(|child| {
-        let ResultChild::Region(line) = child else { return None };
-        Some((line, PLACES.iter().find(|(code, ..)| *code == line.code)?))
+/// The map for a page whose children are provinces; `None` if fewer than two have a tile. Without `with_leaders`, the
+/// map shows only the progress.
+pub(super) fn map(standing: &Standing, with_leaders: bool) -> Option<TileMap> {
+    let placed = standing.children().iter().filter_map(|child| {
+        let own = child.place.code();
+        Some((child, PLACES.iter().find(|(code, ..)| *code == own)?))
     });
     let provinces: Vec<_> = placed.collect();
+    let leaders = |child: &Child| if with_leaders { standing.leaders(&child.count) } else { Vec::new() };
     let half = |(columns, rows): &(Range<u32>, u32)| {
         let own = provinces.iter().filter(|(_, (_, _, column, _))| columns.contains(column));
-        let tiles = own.map(|(line, (_, name, column, row))| Tile {
-            address: format!("/{}/{}", page.contest, line.code),
+        let tiles = own.map(|(child, (code, name, column, row))| Tile {
+            address: format!("/{}/{code}", standing.contest().id),
             left: (column - columns.start) * SIDE,
             top: row * SIDE,
-            ..tile(line, name, lists)
+            ..tile(child, name, &leaders(child))
         });
         Half { width: (columns.end - columns.start) * SIDE, height: rows * SIDE, tiles: tiles.collect() }
     };
     let sole_leaders: Vec<(&str, usize)> = (provinces.iter())
-        .filter_map(|(line, _)| match leaders(lists, &line.totals)[..] {
-            [only] => Some((line.code.as_str(), only.head.position)),
+        .filter_map(|(child, (code, ..))| match leaders(child)[..] {
+            [only] => Some((*code, only.head.position)),
             _ => None,
         })
         .collect();
     (provinces.len() > 1).then(|| TileMap {
         halves: HALVES.iter().map(half).filter(|half| !half.tiles.is_empty()).collect(),
-        has_leaders: !lists.is_empty(),
-        legend: lists.iter().filter_map(|list| legend_line(list, &sole_leaders)).collect(),
+        has_leaders: with_leaders && !standing.contestants().is_empty(),
+        legend: standing.contestants().iter().filter_map(|list| legend_line(list, &sole_leaders)).collect(),
     })
 }
 
-fn legend_line(list: &List<'_>, sole_leaders: &[(&str, usize)]) -> Option<LegendLine> {
+fn legend_line(list: &Contestant, sole_leaders: &[(&str, usize)]) -> Option<LegendLine> {
     let led = sole_leaders.iter().filter(|(_, position)| *position == list.head.position);
     let (abroad, home): (Vec<_>, Vec<_>) = led.map(|(code, _)| *code).partition(|code| *code == ABROAD);
     let places = match (home.len(), abroad.is_empty()) {
@@ -145,23 +145,26 @@ fn legend_line(list: &List<'_>, sole_leaders: &[(&str, usize)]) -> Option<Legend
         (count, true) => format!("{count} provinsi"),
         (count, false) => format!("{count} provinsi dan luar negeri"),
     };
-    let (name, color) = (list.label.short_name.clone(), list.label.color.clone());
-    Some(LegendLine { number: list.head.number(), name, color, places })
+    let (name, color) = (list.head.label.short_name.clone(), list.head.label.color.clone());
+    Some(LegendLine { number: list.head.number.clone(), name, color, places })
 }
 
 /// Builds a province's tile. The caller sets its position.
-fn tile(line: &ResultRegionLine, name: &'static str, lists: &[List<'_>]) -> Tile {
-    let (reported, stations) = (line.progress.reported, line.progress.stations);
-    let part_of = |whole: u64| (whole * reported).checked_div(stations).unwrap_or(0).min(whole);
-    let done = Share::of_progress(reported, stations).map_or_else(|| "0%".to_owned(), Share::text);
-    let mut title =
-        format!("{}: {done}, {} dari {} TPS masuk", line.name, grouped(reported), grouped(stations));
-    let (mark, color) = match leaders(lists, &line.totals)[..] {
-        [] => ("\u{2013}".to_owned(), None),
+fn tile(child: &Child, name: &'static str, leaders: &[&Contestant]) -> Tile {
+    let progress = child.count.progress();
+    let part_of =
+        |whole: u64| (whole * progress.counted()).checked_div(progress.stations()).unwrap_or(0).min(whole);
+    let done = progress.share().map_or_else(|| "0%".to_owned(), Share::text);
+    let mut title = format!("{}: {done}, {}", child.name, progress.counts());
+    let (mark, color) = match leaders {
+        [] => (UNKNOWN.to_owned(), None),
         [only] => {
-            let share = percent(only.votes(&line.totals), line.totals.counted().sum());
-            title = format!("{title}; nomor {} unggul dengan {share}", only.head.number());
-            (only.head.number(), Some(only.label.color.clone()))
+            title = format!(
+                "{title}; nomor {} unggul dengan {}",
+                only.head.number,
+                child.count.score(only).percent()
+            );
+            (only.head.number.clone(), Some(only.head.label.color.clone()))
         }
         _ => ("seri".to_owned(), None),
     };

@@ -1,8 +1,8 @@
 //! The trend page. It shows how vote shares, the lead and the counting progress changed over time, as SVG charts and as
 //! a table.
 
-use api_contract::dto::text::grouped;
 use api_reads::ports::{ReadError, StateView};
+use api_reads::standing::{Contestant, Outlet, Standing};
 use askama::Template;
 use tally::contest::Contest;
 use tally::ids::LogTime;
@@ -12,7 +12,7 @@ use super::datetime::{self, Zone};
 use super::frame::{Conditions, Frame};
 use super::number::{Share, percent, points_between};
 use super::options;
-use super::region::{self, RegionPage};
+use super::summary::Summary;
 use crate::trend::{Point, Trends};
 
 /// Maximum lines in a chart. The contenders with the most votes are drawn.
@@ -29,13 +29,11 @@ const TICKS_MAX: u64 = 4;
 #[template(path = "trend.html")]
 pub(super) struct TrendPage {
     frame: Frame,
-    region: RegionPage,
-    address: String,
+    region: Summary,
     /// The parties or candidates in the legend, in ballot order.
     legend: Vec<Contender>,
     /// For each tick on the time axis: its distance from the left, and its label.
     ticks: Vec<(String, String)>,
-    lead: Option<String>,
     charts: Vec<Chart>,
     first_time: String,
     last_time: String,
@@ -71,6 +69,7 @@ struct Contender {
     name: String,
     color: String,
     positions: Vec<usize>,
+    votes_now: u64,
 }
 
 impl Contender {
@@ -95,16 +94,17 @@ pub(super) fn render(
     code: RegionCode,
     conditions: Conditions,
 ) -> Result<Option<TrendPage>, ReadError> {
-    let Some(region) = region::render(view, contest, code, conditions)? else { return Ok(None) };
-    let mut points = trends.points(contest.id, code);
+    let Some(standing) = Standing::read(view, Outlet::Trend, contest, code)? else { return Ok(None) };
+    let region = Summary::of(view, &standing, conditions);
+    let mut points = trends.points(view, contest.id, code)?;
     points.retain(|point| all_votes(point) > 0);
     let newest = points.last().cloned().unwrap_or_default();
-    let plotted = contenders(contest, &newest);
+    let plotted = contenders(&standing);
     let mut ranked: Vec<&Contender> = plotted.iter().collect();
-    ranked.sort_by_key(|contender| std::cmp::Reverse(contender.votes(&newest)));
+    ranked.sort_by_key(|contender| std::cmp::Reverse(contender.votes_now));
     let pair = ranked.first().copied().zip(ranked.get(1).copied());
     let lead = |point: &Point| pair.map_or(0, |(one, two)| one.share(point) - two.share(point));
-    let progress = |point: &Point| Share::of_progress(point.stations, region.stations);
+    let progress = |point: &Point| Share::of_progress(point.stations, standing.progress().stations());
     let line = |of, value: &dyn Fn(&Point) -> i64| (of, points.iter().map(value).collect());
     let shares = plotted.iter().map(|one| line(Some(one), &|point| one.share(point))).collect();
     let mut charts = vec![chart("Perolehan suara (%)".to_owned(), &points, shares)];
@@ -129,8 +129,6 @@ pub(super) fn render(
     Ok(Some(TrendPage {
         ticks: ticks.map(|(at, label)| (length(place_in_time(at, span)), label)).collect(),
         frame: Frame { title, next_poll_ms: 0, data_address, ..region.frame.clone() },
-        address: format!("/{}/{code}", contest.id),
-        lead: pair.map(|(one, two)| lead_sentence(one, two, &newest)),
         charts,
         first_time: time(span.0),
         last_time: time(newest.at),
@@ -141,22 +139,16 @@ pub(super) fn render(
 }
 
 /// The contenders with the most votes, in the order of the ballot.
-fn contenders(contest: &Contest, newest: &Point) -> Vec<Contender> {
-    let all = options::lists(contest).into_iter().map(|list| Contender {
-        number: list.head.number(),
-        name: list.label.short_name.clone(),
-        color: list.label.color.clone(),
-        positions: list.positions().collect(),
-    });
-    options::most_voted(all.collect(), LINES_MAX, |contender| contender.votes(newest))
-}
-
-fn lead_sentence(one: &Contender, two: &Contender, point: &Point) -> String {
-    let (first, second) = (&one.name, &two.name);
-    match one.votes(point).abs_diff(two.votes(point)) {
-        0 => format!("{first} dan {second} sama kuat."),
-        votes => format!("{first} unggul {} suara dari {second}.", grouped(votes)),
-    }
+fn contenders(standing: &Standing) -> Vec<Contender> {
+    let contender = |one: &Contestant| Contender {
+        number: one.head.number.clone(),
+        name: one.head.label.short_name.clone(),
+        color: one.head.label.color.clone(),
+        positions: one.positions().collect(),
+        votes_now: standing.count().score(one).votes,
+    };
+    let all = standing.contestants().iter().map(contender).collect();
+    options::most_voted(all, LINES_MAX, |contender| contender.votes_now)
 }
 
 /// Converts the fraction `part / whole` to a chart coordinate. Returns the largest coordinate if `whole` is zero.

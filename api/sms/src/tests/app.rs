@@ -30,6 +30,8 @@ fn form(boxes: [u32; 25], votes: &[u32]) -> Form {
     Form {
         registered: Some(people(0)),
         turnout: Some(Turnout { dpt: people(3), dptb: people(6), dpk: people(9), total: people(12) }),
+        registered_total: None,
+        turnout_total: None,
         ballots: Some(Ballots {
             received: boxes[15],
             used: boxes[16],

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a message names a revision n and can replace only that revision. If revision n + 1 already contains the
 //! message's form, the message is a duplicate. A duplicate gets the receipt of revision n + 1, however late it arrives.
+//! Revisions that an import wrote do not count here. The officer may replace such a revision with the same numbers.
 
 use std::sync::Arc;
 
@@ -18,11 +19,13 @@ use tally::digest::form_digest;
 use tally::form::Form;
 use tally::outcome::{Outcome, Refusal};
 use tally::rules::Severity;
-use tally::station::{CountKind, Receipt, TallyState};
+use tally::station::{CountKind, Receipt, TallyState, UndoState};
 
 use super::MessageError;
 use super::reading::SmsWrite;
 use crate::routes::HandlerState;
+
+const SAME_AS_IMPORT: &str = "Angka petugas sama dengan formulir dari impor.";
 
 impl SmsWrite {
     fn paper_votes(&self, form: &Form) -> Vec<u32> {
@@ -63,7 +66,7 @@ impl SmsWrite {
 
     /// Determines the write's outcome from `view` alone, if possible. Returns the result if the write is already
     /// stored, an error if it cannot be stored, and `None` if it must be proposed.
-    fn settled(&self, view: &dyn StateView) -> Result<Option<SmsResult>, MessageError> {
+    fn settled(&mut self, view: &dyn StateView) -> Result<Option<SmsResult>, MessageError> {
         let (contest, rejected) = (self.contest.id, MessageError::at(self.station));
         if self.submission.count_kind == CountKind::Rehearsal
             && view.ledger()?.master_data.rehearsal.is_none()
@@ -74,9 +77,25 @@ impl SmsWrite {
         let revision = current.as_ref().map_or(0, |tally| tally.revision);
         if revision > self.revision {
             let events = view.events(&contest, self.station)?;
-            let next = events.into_iter().find(|event| event.revision > self.revision);
             let digest = form_digest(&self.submission.form, &self.contest);
-            if let Some(event) = next.filter(|event| event.digest == digest) {
+            let mut later =
+                events.iter().filter(|event| event.revision > self.revision && event.form.is_some());
+            // What an import wrote can be undone, so it is no copy of an officer's message.
+            let mut stored =
+                later.clone().find(|event| event.import.is_none()).filter(|event| event.digest == digest);
+            if stored.is_none()
+                && let Some(newest) = later.next_back().filter(|event| event.digest == digest)
+                && let Some(mark) = &newest.import
+            {
+                if let Some(UndoState::Pending { .. }) = UndoState::of(mark.import(), &events) {
+                    // Store the same numbers as the officer's own revision, which no undo takes back.
+                    self.revision = revision;
+                    self.submission.reason.get_or_insert_with(|| SAME_AS_IMPORT.to_owned());
+                } else if !newest.is_undo() {
+                    stored = Some(newest);
+                }
+            }
+            if let Some(event) = stored {
                 let receipt = event.receipt(contest, self.station);
                 return Ok(Some(self.accepted(&receipt, event.state, revision, true, &view.site_url())));
             }
@@ -134,7 +153,7 @@ pub(super) async fn write(
     state: &HandlerState,
     view: Arc<dyn StateView>,
     gateway: Scope,
-    write: SmsWrite,
+    mut write: SmsWrite,
 ) -> Result<SmsResult, MessageError> {
     let rejected = MessageError::at(write.station);
     if !gateway.covers(write.station) {

@@ -163,6 +163,42 @@ async fn retried_account_upload_shows_same_valid_codes() {
 }
 
 #[tokio::test]
+async fn contest_upload_is_checked_whole_and_warns_of_an_unknown_kind() {
+    let world = World::new().await;
+    let mut admin = signed_in(&world, "admin").await;
+    let contest = |id: &str, kind: &str, region: &str, order: u32| {
+        let options = serde_json::json!([{"id": "a", "name": "Ani", "order": 1}, {"id": "b", "name": "Budi", "order": order}]);
+        serde_json::json!({"id": id, "name": "Uji", "kind": kind, "regions": [region], "options": options})
+    };
+    let file = |last| serde_json::json!([contest("pdpd-31", "PDPD", "31", 2), last]).to_string();
+    for last in
+        [contest("lain", "pdpd", "77", 2), contest("ppwp", "ppwp", "0", 2), contest("lain", "pdpd", "31", 1)]
+    {
+        assert_eq!(uploaded(&mut admin, "pemilihan", &file(last)).await.status, 400);
+        assert_eq!(world.get("/api/v1/contests/pdpd-31").await.status, 404);
+    }
+    let loaded = uploaded(&mut admin, "pemilihan", &file(contest("lain", "dpd", "31", 2))).await;
+    assert!(loaded.text.contains("tidak ikut jumlah pemilihan mana pun"), "{loaded:?}");
+    assert_eq!(world.get("/api/v1/contests/pdpd-31").await.body["election"], "pdpd");
+}
+
+#[tokio::test]
+async fn register_upload_beyond_the_scope_loads_nothing() {
+    let world = World::new().await;
+    let hash = crate::world::PASSWORD_HASH;
+    let account = serde_json::json!({"username": "daerah", "password_hash": hash, "role": "super_admin", "scope": "31"});
+    world.define("accounts", &serde_json::json!({"accounts": [account]})).await;
+    world.define("regions", &serde_json::json!({"regions": [{"code": "33", "name": "JATENG"}]})).await;
+    let mut admin = signed_in(&world, "daerah").await;
+    // The region is in the scope and has its own command. The station's village is not in the scope.
+    let above = ["3301", "330101", "3301012001"].map(|code| serde_json::json!({"code": code, "name": "X"}));
+    world.define("regions", &serde_json::json!({"regions": above})).await;
+    let refused = uploaded(&mut admin, "wilayah", "kode,nama,tps_maks\n3199,BARU,\n3301012001,X,1\n").await;
+    assert_eq!(refused.status, 403, "{refused:?}");
+    assert_eq!(world.get("/api/v1/regions/3199").await.status, 404);
+}
+
+#[tokio::test]
 async fn master_data_file_with_a_bad_row_loads_nothing() {
     let world = World::new().await;
     let mut admin = signed_in(&world, "admin").await;

@@ -208,6 +208,7 @@ async fn inject_and_check(
         public: ReaderContext { nodes: &readers, record, stop: &stop_audience },
         clients: &clients,
         photographs: !record.excused("photos"),
+        has_other_release: plan.other.is_some(),
         injected,
         silence: &silence,
         codes: &CodesState::default(),

@@ -143,7 +143,10 @@ fn read(html: &str) -> Option<(u64, PageNumbers)> {
     };
     let children =
         part(html, "id=\"baris\"", "</tbody>")?.split("<tr>").skip(1).map(row).collect::<Option<_>>()?;
-    let (reported, stations) = (number(reported)?, number(stations)?);
+    // A page with bases leaves held forms out of its progress, and gives their number beside it.
+    let held =
+        part(html, "data-bases", " ditahan, tidak dijumlahkan").and_then(|marks| marks.rsplit('>').next());
+    let (reported, stations) = (number(reported)? + held.map_or(Some(0), number)?, number(stations)?);
     Some((version, PageNumbers { index, reported, stations, votes, sums, children }))
 }
 

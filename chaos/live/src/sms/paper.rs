@@ -120,6 +120,8 @@ impl Paper {
         Form {
             registered: None,
             turnout: None,
+            registered_total: None,
+            turnout_total: None,
             ballots: None,
             disabled: None,
             votes: Votes(votes.collect()),

@@ -30,6 +30,11 @@ impl CodeStore {
     /// Loads the one-time codes stored in `directory`. Creates the directory if it is missing.
     pub fn open(directory: &Path) -> Result<Self, Failure> {
         durable::create_directory(directory).map_err(|error| unwritable(directory, &error))?;
+        Ok(Self { path: Some(directory.join(CODES_FILE)), ..Self::read(directory)? })
+    }
+
+    /// Loads the one-time codes stored in `directory`, for a dry run: [`Self::save`] writes nothing.
+    pub fn read(directory: &Path) -> Result<Self, Failure> {
         let path = directory.join(CODES_FILE);
         let mut codes = BTreeMap::new();
         if path.exists() {
@@ -39,7 +44,7 @@ impl CodeStore {
                 Ok(())
             })?;
         }
-        Ok(Self { path: Some(path), codes })
+        Ok(Self { path: None, codes })
     }
 
     /// The digest that the cluster stores for an account's code. Generates a code if the account has none.

@@ -1,12 +1,17 @@
-//! The columns with a form's metadata: its state, its kind of count and its contest.
+//! The columns with a form's metadata: its state, its kind of count and its origin. They are read with any mapping.
 
 use api_contract::words;
+use node_client::table_file::TableFile;
 use table::{Column, Fault, Row, cause, normalised};
+use tally::ids::ContestId;
 use tally::station::CountKind;
 
 const STATE: &str = "state";
 const KIND: &str = "count_kind";
 const CONTEST: &str = "contest";
+const REVISION: &str = "revision";
+const DEMO: &str = "demo";
+const NO: [&str; 7] = ["tidak", "t", "no", "n", "0", "false", "salah"];
 /// The abbreviations that KPU (the election commission) uses for the kinds of count.
 const SHORT_KINDS: [(&str, CountKind); 5] = [
     ("psu", CountKind::Revote),
@@ -16,12 +21,74 @@ const SHORT_KINDS: [(&str, CountKind); 5] = [
     ("pussu", CountKind::Recount),
 ];
 
-pub(super) fn kind_column() -> Column {
-    Column::optional(&[KIND, "jenis_penghitungan", "jenis_pemungutan", "psu"])
+/// What an export of Rakit says about where it comes from.
+#[derive(Debug, Default, Eq, PartialEq)]
+pub struct Origin {
+    /// The first contest that the file names, other than the one being imported. The columns alone cannot reveal this,
+    /// because contests may share option ids.
+    pub other_contest: Option<String>,
+    pub rehearsal: bool,
+    pub demo: bool,
 }
 
-pub(super) fn columns() -> [Column; 3] {
-    [Column::optional(&[STATE, "status"]), kind_column(), Column::optional(&[CONTEST, "kode_pemilihan"])]
+impl Origin {
+    /// The origin that a JSON export states outside its rows.
+    pub fn of(file: &TableFile, contest: &str) -> Self {
+        Self {
+            other_contest: other_contest(file.fact(CONTEST), contest),
+            rehearsal: file.fact("as_of.rehearsal") == Some("true"),
+            demo: file.fact("as_of.demo").is_some(),
+        }
+    }
+
+    pub(super) fn note(&mut self, row: &Row, contest: &str) {
+        // In a file that is no export, a column `contest` may mean anything.
+        let own = Some(row.cell(CONTEST)).filter(|own| ContestId::parse(own).is_some() && has_own_state(row));
+        self.other_contest = self.other_contest.take().or_else(|| other_contest(own, contest));
+        self.rehearsal |= count_kind(row) == Ok(CountKind::Rehearsal);
+        let demo = row.cell(DEMO);
+        self.demo |= !table::cell::is_unknown(demo) && !NO.contains(&normalised(demo).as_str());
+    }
+}
+
+fn other_contest(own: Option<&str>, wanted: &str) -> Option<String> {
+    own.filter(|own| !own.eq_ignore_ascii_case(wanted)).map(str::to_owned)
+}
+
+pub(super) fn columns() -> [Column; 5] {
+    // These names are common words, and other feeds have similar ones.
+    let exact = |names: &[&str]| Column { exact: true, ..Column::optional(names) };
+    [
+        Column::optional(&[KIND, "jenis_penghitungan", "jenis_pemungutan", "psu"]),
+        exact(&[STATE, "status"]),
+        exact(&[CONTEST, "kode_pemilihan"]),
+        exact(&[REVISION, "revisi"]),
+        exact(&[DEMO]),
+    ]
+}
+
+fn has_revision(row: &Row) -> bool {
+    matches!(row.count(REVISION, u32::MAX), Ok(Some(_)))
+}
+
+/// Whether the row has a state that Rakit writes for a form. An operator may have emptied that cell of an export.
+fn has_own_state(row: &Row) -> bool {
+    if row.cell(STATE).is_empty() {
+        has_revision(row)
+    } else {
+        counted_at_source(row) || check_state(row).is_err()
+    }
+}
+
+/// Whether the row comes from an export of Rakit. An export leaves unknown boxes empty, so its zeros are real.
+pub(super) fn is_exported(row: &Row) -> bool {
+    // An export of release 0.3.0 names no contest, but has the headings of all later ones.
+    let is_village = |name: &str| ["village", "Desa/kelurahan"].contains(&name);
+    let has_columns = || {
+        ContestId::parse(row.cell(CONTEST)).is_some()
+            || row.header().names.iter().any(|name| is_village(name))
+    };
+    has_revision(row) && has_own_state(row) && has_columns()
 }
 
 /// Refuses a form whose state was `held` (not counted) in the cluster that exported it. If it were imported, this
@@ -47,12 +114,6 @@ pub(crate) fn counted_at_source(row: &Row) -> bool {
     counted.into_iter().any(|name| normalised(name) == state)
 }
 
-/// The contest that the row was exported from. Returns `None` if the row's `state` column is empty. In that case the
-/// file is not an export, so its `contest` column may mean anything.
-pub(crate) fn exported_contest(row: &Row) -> Option<&str> {
-    Some(row.cell(CONTEST)).filter(|contest| !contest.is_empty() && !row.cell(STATE).is_empty())
-}
-
 /// Parses the row's kind of count, such as regular or revote. If the column is named `psu` (revote), the cell may also
 /// be yes or no.
 pub(crate) fn count_kind(row: &Row) -> Result<CountKind, Fault> {
@@ -65,8 +126,7 @@ pub(crate) fn count_kind(row: &Row) -> Result<CountKind, Fault> {
     let answer = || match text.as_str() {
         _ if row.header().spelling(KIND).is_none_or(|name| normalised(name) != "psu") => None,
         "ya" | "y" | "yes" | "1" | "true" | "benar" => Some(CountKind::Revote),
-        "tidak" | "t" | "no" | "n" | "0" | "false" | "salah" => Some(CountKind::Regular),
-        _ => None,
+        other => NO.contains(&other).then_some(CountKind::Regular),
     };
     CountKind::ALL.into_iter().filter(|kind| *kind != CountKind::Unmarked).find(is_named).or_else(short).or_else(answer).ok_or_else(|| {
         row.fault(KIND, cause!(
@@ -74,9 +134,4 @@ pub(crate) fn count_kind(row: &Row) -> Result<CountKind, Fault> {
             "must be empty, regular, revote, delayed_vote, continued_vote, recount, delayed_count, or KPU's term for it"
         ))
     })
-}
-
-/// Whether the row explicitly marks its count as regular. False for an empty cell.
-pub(crate) fn says_regular(row: &Row) -> bool {
-    !table::cell::is_unknown(row.cell(KIND)) && count_kind(row).is_ok_and(|kind| kind == CountKind::Regular)
 }

@@ -2,14 +2,16 @@
 //!
 //! Invariant: a form whose outcome is unknown is sent again with the same key.
 
+mod dry_run;
 mod stored;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use api_contract::client::Call;
+use api_contract::client::{Call, ClientError};
 use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults, CHECK_REPLAYS};
 use api_contract::dto::form::Form;
+use api_contract::dto::imports::IMPORT_HEADER;
 use api_contract::dto::outcome::Moved;
 use api_contract::dto::steps::StepBody;
 use api_contract::loading::Change;
@@ -181,20 +183,26 @@ impl Sender<'_> {
         submission
     }
 
-    /// The outcome of every form of a batch.
-    pub(super) async fn settle(&self, batch: Vec<Submission>) -> Result<Vec<Outcome>, Failure> {
-        if self.plan.dry_run { self.preview(batch).await } else { self.send(batch).await }
+    /// A POST that names this import, so that its effect can be undone.
+    fn write_call(&self, path: String) -> Result<Call, ClientError> {
+        let call = Call::new(Method::POST, path);
+        match self.plan.import {
+            Some(import) => call.with_header(IMPORT_HEADER, &import.to_string()),
+            None => Ok(call),
+        }
     }
 
-    /// Sends a batch until every form has an outcome.
-    async fn send(&self, mut batch: Vec<Submission>) -> Result<Vec<Outcome>, Failure> {
+    /// Sends a batch, or its dry run, until every form has an outcome.
+    pub(super) async fn settle(&self, mut batch: Vec<Submission>) -> Result<Vec<Outcome>, Failure> {
+        let mut accepted = Vec::new();
         let mut outcomes = Vec::with_capacity(batch.len());
         let mut answered = Instant::now();
         while !batch.is_empty() {
             let body = BatchBody { items: batch.iter().map(|submission| submission.item.clone()).collect() };
-            let call = Call::new(Method::POST, "/api/v1/batches".to_owned()).with_json(&body);
+            let call = self.write_call("/api/v1/batches".to_owned()).and_then(|call| call.with_json(&body));
             let call =
                 call.and_then(|call| call.with_header(CHECK_REPLAYS, "true")).map_err(CallError::from)?;
+            let call = self.unless_dry_run(call, &body.items, &accepted)?;
             let answer = self.client.call::<BatchResults>(&call).await?;
             let mut results: BTreeMap<String, _> =
                 answer.value.results.into_iter().map(|result| (result.key.clone(), result)).collect();
@@ -206,6 +214,9 @@ impl Sender<'_> {
             for submission in std::mem::take(&mut batch) {
                 let confirmed = !submission.item.confirm.is_empty();
                 let result = results.remove(&submission.item.key);
+                if self.plan.dry_run && result.as_ref().is_some_and(|result| result.receipt.is_some()) {
+                    accepted.push(submission.item.clone());
+                }
                 let verdict = result
                     .as_ref()
                     .map(|result| decide(result, confirmed, self.before, submission.comparable_digest()));
@@ -242,22 +253,6 @@ impl Sender<'_> {
         Ok(outcomes)
     }
 
-    /// Compares a batch with the stored forms without sending it. Rules are not checked.
-    async fn preview(&self, batch: Vec<Submission>) -> Result<Vec<Outcome>, Failure> {
-        let mut outcomes = Vec::with_capacity(batch.len());
-        let freshness = format!("local&min_index={}", self.before);
-        for submission in batch {
-            outcomes.push(match self.compare(submission, &freshness).await? {
-                Step::Done(outcome) => outcome,
-                Step::Again(submission) if submission.item.if_revision > 0 => {
-                    submission.ended(RowStatus::Corrected, Vec::new())
-                }
-                Step::Again(submission) => submission.ended(RowStatus::Accepted, Vec::new()),
-            });
-        }
-        Ok(outcomes)
-    }
-
     async fn step(
         &self,
         mut submission: Submission,
@@ -278,7 +273,7 @@ impl Sender<'_> {
             }
             RowDecision::Confirm(rules) => ("confirmation-required".to_owned(), rules),
             RowDecision::Ended { code: Some(code), .. } if code == "stale-revision" => {
-                return self.compare(submission, "linearizable").await;
+                return self.compare(submission).await;
             }
             // The node may have replayed a refusal stored under this idempotency key. Its cause (a region, station or
             // account) may have been fixed since, so resend with a new key.
@@ -300,7 +295,7 @@ impl Sender<'_> {
         if code == "not-found" {
             return Ok(Step::Done(submission.without_station()));
         }
-        let form = serde_json::json!(submission.item.form);
+        let form = submission.item.form.by_box();
         Ok(Step::Done(submission.refused(&code, rules, |row| self.refusal(row, &form, result))))
     }
 
@@ -315,12 +310,14 @@ impl Sender<'_> {
         let BatchItem { contest, station, .. } = &submission.item;
         let key =
             Uuid::new_v5(&self.keys, format!("release/{contest}/{station}/{}", receipt.index).as_bytes());
-        let call = Call::new(Method::POST, format!("/api/v1/tallies/{contest}/{station}/releases"))
-            .with_json(&StepBody { reason: RELEASE_REASON.to_owned(), level: None })
+        let call = self
+            .write_call(format!("/api/v1/tallies/{contest}/{station}/releases"))
+            .and_then(|call| call.with_json(&StepBody { reason: RELEASE_REASON.to_owned(), level: None }))
             .and_then(|call| {
                 call.with_key(key)?.with_header("if-match", &format!("\"{}\"", receipt.revision))
             })
             .map_err(CallError::from)?;
+        let call = self.unless_dry_run(call, &[], std::slice::from_ref(&submission.item))?;
         match self.client.call::<Moved>(&call).await {
             Ok(_) => Ok(true),
             // The account lacks permission to release, or the form has changed. The form stays held, and the summary

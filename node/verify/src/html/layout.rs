@@ -30,7 +30,7 @@ pub(super) fn share(part: u64, whole: u64) -> Option<u128> {
     (u128::from(part) * WHOLE * 2 + u128::from(whole)).checked_div(u128::from(whole) * 2)
 }
 
-/// The percentage of stations that have reported. It is never rounded to 0% once a station has reported, nor to 100%
+/// The percentage of stations that are counted. It is never rounded to 0% once a station is counted, nor to 100%
 /// while a station is missing.
 pub(super) fn progress(reported: u64, stations: u64) -> Option<u128> {
     let most = if reported < stations { WHOLE - 1 } else { u128::MAX };
@@ -147,6 +147,22 @@ pub(super) struct Layout<'l> {
 impl<'l> Layout<'l> {
     pub(super) fn block(&self, name: &str, expected: &[String]) -> Result<(), Mismatch> {
         same(name, self.page.block(name), expected)
+    }
+
+    /// The number of stations that the page must show as "TPS masuk".
+    pub(super) fn counted(&self, numbers: &Numbers) -> u64 {
+        let [reported, held, ..] = numbers.fields;
+        if self.page.has_bases { reported.saturating_sub(held) } else { reported }
+    }
+
+    /// The words after an amount of stations.
+    pub(super) fn progress_words(&self, numbers: &Numbers) -> String {
+        let [_, held, ..] = numbers.fields;
+        if held > 0 && self.page.has_bases {
+            format!("TPS masuk ({} ditahan)", grouped(held))
+        } else {
+            "TPS masuk".to_owned()
+        }
     }
 
     /// The short name of a ballot line. Release 0.3.0 has no short names, so for its pages this returns the full name.

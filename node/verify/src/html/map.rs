@@ -21,12 +21,13 @@ impl Layout<'_> {
             let Some(child) = children.iter().find(|child| child.link == text_at(shown, 0)) else {
                 return same("petak", shown, &[]);
             };
-            let ([reported, ..], stations) = (child.numbers.fields, child.stations);
+            let (counted, stations) = (self.counted(&child.numbers), child.stations);
             let done =
-                progress(reported, stations).map_or_else(|| "0%".to_owned(), |done| percent(Some(done)));
+                progress(counted, stations).map_or_else(|| "0%".to_owned(), |done| percent(Some(done)));
             let (name, _) = text_at(shown, 1).rsplit_once(": ").unwrap_or_default();
+            let words = self.progress_words(&child.numbers);
             let mut title =
-                format!("{name}: {done}, {} dari {} TPS masuk", grouped(reported), grouped(stations));
+                format!("{name}: {done}, {} dari {} {words}", grouped(counted), grouped(stations));
             let (most, leaders) = self.leaders(&child.numbers);
             let mark = match leaders[..] {
                 _ if !with_leaders => String::new(),
@@ -40,7 +41,7 @@ impl Layout<'_> {
                 _ => "seri".to_owned(),
             };
             let mut expected = strings![&child.link, title];
-            let whole_percent = (reported * 100).checked_div(stations).unwrap_or(0).min(100);
+            let whole_percent = (counted * 100).checked_div(stations).unwrap_or(0).min(100);
             expected.extend(self.page.has_headline.then(|| format!("{whole_percent}%")));
             if let ([only], true) = (&leaders[..], with_leaders) {
                 expected.extend(self.labels.get(only.head.position).map(|label| label.color.clone()));

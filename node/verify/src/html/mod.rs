@@ -4,22 +4,24 @@
 //! the same order. The module shares only names and colours with the code that renders pages. It trusts a value on the
 //! page only if the log lacks that value, such as the number of stations.
 
+mod figures;
 mod headline;
 mod layout;
 mod map;
+mod rule;
 
 use api_contract::ballot::ballot;
 use api_contract::dto::text::grouped;
 use api_contract::labels::labels;
-use headline::Axis;
 use layout::{
     COLUMNS_MAX, Child, Layout, WHOLE, disqualified, lists, marks, percent, progress, same, same_text, share,
     strings, text_at, unlogged_counts, width,
 };
+use rule::Axis;
 use tally::contest::Contest;
 use tally::election::Election;
 use tally::region::RegionCode;
-use tally::shares::Ratio;
+use tally::shares::FigureKind;
 
 use super::finding::Mismatch;
 use super::markup::{CELL, PageText, ROW};
@@ -111,11 +113,16 @@ impl Layout<'_> {
     fn summary(&self, numbers: &Numbers) -> Result<(), Mismatch> {
         let [reported, held, certified, partial, ..] = numbers.fields;
         let (stations, flagged) = unlogged_counts(self.page.block("progres"));
-        let done = progress(reported, stations);
-        let counts = format!("{} dari {} TPS masuk", grouped(reported), grouped(stations));
+        let done = progress(self.counted(numbers), stations);
+        let counts = format!("{} dari {} TPS masuk", grouped(self.counted(numbers)), grouped(stations));
         let mut expected = strings![percent(done), counts, "100%", width(done)];
         let flagged_words = if self.page.has_headline { "ditandai" } else { "ditandai janggal" };
-        expected.extend(marks([(held, "ditahan, tidak dijumlahkan"), (flagged, flagged_words)]));
+        let missing = if self.page.has_bases && held > 0 { stations.saturating_sub(reported) } else { 0 };
+        expected.extend(marks([
+            (held, "ditahan, tidak dijumlahkan"),
+            (missing, "belum masuk"),
+            (flagged, flagged_words),
+        ]));
         expected.extend(marks([(partial, "belum lengkap"), (certified, "disahkan")]));
         self.block("progres", &expected)?;
 
@@ -129,7 +136,7 @@ impl Layout<'_> {
         self.block("per", &expected)?;
         self.block("asal", &strings!["Data wilayah ini:", version, ",", format!("indeks {index}"), "."])?;
 
-        self.sums(numbers)?;
+        self.figures(numbers)?;
 
         let mut strongest: Vec<_> = self.lists.iter().map(|list| list.votes(numbers)).enumerate().collect();
         strongest.sort_by_key(|(_, votes)| std::cmp::Reverse(*votes));
@@ -138,33 +145,6 @@ impl Layout<'_> {
         let counts = strongest.into_iter().map(|(_, votes)| votes).filter(|votes| *votes > 0);
         let shares = counts.filter_map(|votes| share(votes, numbers.counted_sum()));
         self.block("meta", &done.into_iter().chain(shares).map(Some).map(percent).collect::<Vec<_>>())
-    }
-
-    fn sums(&self, numbers: &Numbers) -> Result<(), Mismatch> {
-        let [reported, held, _, _, valid, invalid, total, registered, turnout] = numbers.fields;
-        // Pages of release 0.3.0 do not say how many forms a percentage is based on. The percentage itself is still
-        // checked.
-        let names_forms = self.page.block("jumlah").iter().any(|text| text.starts_with("dari "));
-        let line = |name: &str, count, Ratio { forms, part, whole }| {
-            let mut texts = strings![name, grouped(count)];
-            if whole > 0 {
-                texts.push(percent(share(part, whole)));
-                let basis = format!("dari {} formulir yang memuat kedua angkanya", grouped(forms));
-                texts.extend((names_forms && forms + held < reported).then_some(basis));
-            }
-            texts
-        };
-        let (plain, void) =
-            (Ratio::default(), numbers.votes.iter().sum::<u64>().saturating_sub(numbers.counted_sum()));
-        let lines = [
-            line("Suara sah", valid, plain),
-            if void > 0 { line("Suara yang kemudian dibatalkan", void, plain) } else { Vec::new() },
-            line("Suara tidak sah", invalid, numbers.shares.invalid),
-            line("Jumlah suara", total, plain),
-            line("Pengguna hak pilih", turnout, numbers.shares.turnout),
-            line("Pemilih dalam DPT", registered, plain),
-        ];
-        self.block("jumlah", &lines.concat())
     }
 
     /// Compares the table of child regions, and returns those regions.
@@ -184,12 +164,13 @@ impl Layout<'_> {
             let [reported, held, ..] = numbers.fields;
             let (stations, flagged) =
                 unlogged_counts(shown.rsplit(|text| text == CELL).next().unwrap_or(&[]));
-            let done = progress(reported, stations);
+            let counted = self.counted(&numbers);
+            let done = progress(counted, stations);
             expected.extend(strings![ROW, CELL, &link, text_at(shown, 2)]);
             expected.extend(self.cells(&numbers));
             expected.extend(done.map(Some).map(percent));
-            expected.extend((stations > 0 && reported == stations).then(|| "\u{2713}".to_owned()));
-            expected.push(format!("{} dari {}", grouped(reported), grouped(stations)));
+            expected.extend((stations > 0 && counted == stations).then(|| "\u{2713}".to_owned()));
+            expected.push(format!("{} dari {}", grouped(counted), grouped(stations)));
             expected.extend(marks([(held, "ditahan"), (flagged, "ditandai")]));
             rows.push((code.number(), [reported, stations, flagged, 0]));
             children.push(Child {
@@ -220,7 +201,7 @@ impl Layout<'_> {
 
     /// The expected cells of a table row, between the region's name and its progress.
     fn cells(&self, numbers: &Numbers) -> Vec<String> {
-        let ([.., valid, _, _, _, _], whole) = (numbers.fields, numbers.counted_sum());
+        let whole = numbers.counted_sum();
         let bar =
             |votes| share(votes, whole).filter(|_| self.page.has_headline).map(|share| width(Some(share)));
         let cell = |votes, detail: String| {
@@ -239,7 +220,12 @@ impl Layout<'_> {
                 strings![CELL, percent(share(most, whole)), format!("Seri: nomor {}", tied.join(", "))]
             }
         };
-        cells.extend(strings![CELL, grouped(if self.lines.is_empty() { valid } else { whole }), CELL]);
+        let votes = match self.figure(numbers, FigureKind::Valid) {
+            _ if !self.lines.is_empty() => grouped(whole),
+            (number, Some(basis)) => format!("{number} ({basis})"),
+            (number, None) => number,
+        };
+        cells.extend(strings![CELL, votes, CELL]);
         cells
     }
 }

@@ -22,6 +22,8 @@ choice! {
         4 => Public,
         // Available from feature level 8 on.
         5 => Sms { account: u64, sessions_after: u64 },
+        // Available from feature level 10 on.
+        6 => Import { account: u64, session: [u8; 16], import: [u8; 8] },
     }
 }
 
@@ -85,6 +87,8 @@ choice! {
         25 => AnswerComplaint { number: u32, verdict: u8, text: String },
         // Available from feature level 5 on.
         29 => Attach { revision: u32, attachments: Vec<[u8; 32]>, holders: Vec<u64> },
+        // Available from feature level 10 on.
+        35 => Undo { import: [u8; 8], reason: String },
     }
 }
 

@@ -21,7 +21,7 @@ pub(super) use complaints::{ComplaintV1, ComplaintsV1};
 pub(super) use log::{LogNodeV1, LogStateV1, SignaturesV1};
 pub(super) use outcomes::{AnswersV1, RequestRecordV1};
 pub(super) use rows::{
-    AccountV1, AggregateV1, ChangeV1, ContestV1, EarlierResultV1, EpochV1, EventV1, LedgerV1,
+    AccountV1, AggregateV1, ChangeV1, ContestV1, EarlierResultV1, EpochV1, EventV1, ImportMarkV1, LedgerV1,
     NeighbourhoodV1, NodeReleaseV1, QueuedRequestV1, RegionV1, SeatPlanV1, SessionV1, SmsKeyV1, StationV1,
     StorageChoiceV1, TallyV1,
 };
@@ -33,7 +33,8 @@ use tally::complaint::{ComplaintKind, ComplaintVerdict};
 use tally::epoch::EpochCause;
 use tally::form::Field;
 use tally::ids::{
-    AccountId, AttachmentId, ContestId, Fingerprint, FormDigest, LogTime, NodeId, RequestKey, SessionId,
+    AccountId, AttachmentId, ContestId, Fingerprint, FormDigest, ImportId, LogTime, NodeId, RequestKey,
+    SessionId,
 };
 use tally::region::{Level, RegionCode, StationCode};
 use tally::rules::{RuleId, RuleSet, Severity};
@@ -230,7 +231,7 @@ macro_rules! numbered {
 plain!(bool, u8, u16, u32, u64, u128, String, [u8; 16], [u8; 32], [u64; crate::records::BUCKETS]);
 wrapped!(AccountId(u64), NodeId(u64), LogTime(u64), RuleSet(u64), Field(u16), Day(u32));
 wrapped!(SessionId([u8; 16]), RequestKey([u8; 16]), Fingerprint([u8; 16]));
-wrapped!(FormDigest([u8; 32]), AttachmentId([u8; 32]));
+wrapped!(FormDigest([u8; 32]), AttachmentId([u8; 32]), ImportId([u8; 8]));
 numbered!(Level, Role, Severity, StationKind, TallyState, EventKind, CountKind, EpochCause, RejectionKind);
 numbered!(ComplaintKind, ComplaintVerdict);
 
@@ -241,6 +242,16 @@ impl<T, S: Stored<T>> Stored<Option<T>> for Option<S> {
 
     fn restore(self) -> Result<Option<T>, CodecError> {
         self.map(S::restore).transpose()
+    }
+}
+
+impl<T, S: Stored<T>> Stored<Box<T>> for Box<S> {
+    fn of(value: &Box<T>) -> Self {
+        Self::new(S::of(value))
+    }
+
+    fn restore(self) -> Result<Box<T>, CodecError> {
+        S::restore(*self).map(Box::new)
     }
 }
 

@@ -10,7 +10,7 @@ use tally::options::Options;
 use tally::region::Region;
 use tally::row::{Change, Ledger, NodeRelease, QueuedRequest};
 use tally::seats::{ConstituencySeats, SeatPlan};
-use tally::station::{Event, Reading, Readings, Station, Tally};
+use tally::station::{Event, ImportMark, Reading, Readings, Station, Tally};
 use tally::storage::{Storage, StorageChoice};
 
 use super::form::{FlagV1, FormV1};
@@ -144,7 +144,7 @@ choice! {
     ReadingsV1 for Readings {
         1 => One,
         2 => Agreed,
-        3 => Differ(reading: ReadingV1),
+        3 => Differ(reading: Box<ReadingV1>),
     }
 }
 
@@ -188,9 +188,17 @@ record! {
         attachments: Vec<[u8; 32]>,
         observed_at: Option<u64>,
         count_kind: u8,
-        reading: Option<FormV1>,
+        reading: Option<Box<FormV1>>,
         differences: Vec<u16>,
         level: Option<u8>,
+    } without import
+}
+
+choice! {
+    /// Available from feature level 10 on.
+    ImportMarkV1 for ImportMark {
+        1 => Write { import: [u8; 8], before: Option<Box<TallyV1>> },
+        2 => Undo { import: [u8; 8], kept: u32 },
     }
 }
 

@@ -17,13 +17,14 @@ use crate::ids::{AccountId, AttachmentId, FormDigest};
 use crate::neighbourhood::{NeighbourForm, Neighbourhood};
 use crate::outcome::{FormProblem, Refusal};
 use crate::region::StationCode;
+use crate::row::RowKey;
 use crate::rules::{self, Circumstances};
 use crate::station::{EventKind, Reading, Readings, Submission, Tally, TallyState};
 
 use super::draft::{Case, Draft};
 use super::error::{CommandResult, Contradiction, DecideError};
 use super::sums::SumsChange;
-use super::tallying::{Remarks, Step, Target, TargetRows, write};
+use super::tallying::{Remarks, Step, Target, TargetRows, undone_report, write};
 
 /// Maximum number of problems listed in one refusal. Refusals are stored, so they must stay small.
 const PROBLEMS_MAX: usize = 32;
@@ -151,7 +152,15 @@ fn store(
     accepted: AcceptedForm,
 ) -> CommandResult {
     let &TargetRows { contest, station } = found;
-    let revision = before.map_or(0, |tally| tally.revision).checked_add(1).ok_or(Contradiction::Overflow)?;
+    let target = Target { contest: contest.id, station: station.code };
+    // A report after an undone one continues its history, so that a receipt's revision names one form.
+    let undone = if before.is_none() { undone_report(case, target)? } else { None };
+    if undone.is_some() {
+        draft.delete(RowKey::SetAside(contest.id, station.code));
+    }
+    let previous = before.or_else(|| undone.map(|(tally, _)| tally));
+    let revision =
+        previous.map_or(0, |tally| tally.revision).checked_add(1).ok_or(Contradiction::Overflow)?;
     let leaf_index = draft.ledger.leaves;
     draft.ledger.leaves = leaf_index.checked_add(1).ok_or(Contradiction::Overflow)?;
     let AcceptedForm { form, digest, flags, author, readings, neighbour, remarks } = accepted;
@@ -167,7 +176,7 @@ fn store(
         approval_pending,
         author,
         revision,
-        events: 0,
+        events: previous.map_or(0, |tally| tally.events),
         form,
         digest,
         flags,
@@ -175,7 +184,6 @@ fn store(
         at: case.now,
     };
     let kind = if before.is_some() { EventKind::Correction } else { EventKind::Report };
-    let target = Target { contest: contest.id, station: station.code };
     draft.change_sums(SumsChange::Neighbour(target, Some(neighbour)));
     let step = Step { kind, by, before, after: after.settled(), leaf_index, remarks };
     Ok(write(case, draft, target, step)?)

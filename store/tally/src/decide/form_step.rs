@@ -2,7 +2,8 @@
 
 use crate::amendment::{AMENDMENTS_LEVEL, Obstacle};
 use crate::command::FormStep;
-use crate::station::{CountKind, UNMARKED_LEVEL};
+use crate::form::LONE_TOTAL_LEVEL;
+use crate::station::{CountKind, IMPORT_LEVEL, UNMARKED_LEVEL};
 
 use super::acceptance::PHOTOS_FOLLOW_LEVEL;
 use super::certifier_steps::{self, approve, hold, release};
@@ -10,9 +11,12 @@ use super::draft::{Case, Draft};
 use super::error::CommandResult;
 use super::rights::Caller;
 use super::tallying::Target;
-use super::{answer_complaint, attach, certify, complain, correct, report, review};
+use super::{answer_complaint, attach, certify, complain, correct, report, review, undo};
 
 pub(super) const fn level_required(step: &FormStep) -> u32 {
+    if step.has_lone_total() {
+        return LONE_TOTAL_LEVEL;
+    }
     match step {
         FormStep::Report { .. } | FormStep::Correct { .. } if is_rehearsal(step) => AMENDMENTS_LEVEL,
         FormStep::Report { submission } | FormStep::Correct { submission, .. }
@@ -21,6 +25,7 @@ pub(super) const fn level_required(step: &FormStep) -> u32 {
             UNMARKED_LEVEL
         }
         FormStep::Attach { .. } => PHOTOS_FOLLOW_LEVEL,
+        FormStep::Undo { .. } => IMPORT_LEVEL,
         FormStep::Report { .. }
         | FormStep::Correct { .. }
         | FormStep::Hold { .. }
@@ -90,5 +95,6 @@ pub(super) fn decide(
             let answer = answer_complaint::AnswerArguments { number: *number, verdict: *verdict, text };
             answer_complaint::decide(case, caller, draft, target, &answer)
         }
+        FormStep::Undo { import, reason } => undo::decide(case, caller, draft, target, *import, reason),
     }
 }

@@ -45,6 +45,7 @@ mod set_sms_key;
 mod set_storage;
 mod sums;
 mod tallying;
+mod undo;
 
 use crate::account::{Role, SMS_KEY_LEVEL, SMS_LEVEL};
 use crate::amendment::AMENDMENTS_LEVEL;
@@ -53,6 +54,7 @@ use crate::log::LOG_LEVEL;
 use crate::outcome::{Answer, Outcome, Refusal};
 use crate::row::Ledger;
 use crate::state::State;
+use crate::station::IMPORT_LEVEL;
 use crate::work::{BUDGET_LEVEL, ENTRY_WORK_MAX};
 
 use amend::edit::Edit;
@@ -127,7 +129,9 @@ fn draft_decision(
 
 /// The refusal for a command that needs a feature level above `level`; `None` if `level` is high enough.
 pub fn refusal_at_level(level: u32, header: &Header, command: &Command) -> Option<Answer> {
-    let is_unknown = level < level_required(command) || (level < SMS_LEVEL && needs_sms(header, command));
+    let is_unknown = level < level_required(command)
+        || (level < SMS_LEVEL && needs_sms(header, command))
+        || (level < IMPORT_LEVEL && header.principal.import().is_some());
     is_unknown.then_some(Answer { outcome: Outcome::Refused(Refusal::LevelTooLow { level }), replay: false })
 }
 

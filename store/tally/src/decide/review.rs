@@ -14,7 +14,7 @@ use crate::form::{Field, Form};
 use crate::ids::AccountId;
 use crate::outcome::Refusal;
 use crate::state::RowError;
-use crate::station::{EventKind, Reading, Readings, Tally, TallyState};
+use crate::station::{EventKind, ImportMark, Reading, Readings, Tally, TallyState};
 
 use super::acceptance::{Acceptance, accept_reading, check_reading};
 use super::draft::{Case, Draft};
@@ -30,20 +30,24 @@ const EVENTS_MAX: u32 = 256;
 /// Maximum number of boxes listed as differences between two readings.
 const DIFFERENCES_MAX: usize = 200;
 
-/// The sequence numbers of a form's latest events, newest first. Returns at most `EVENTS_MAX` numbers.
-fn events_of(tally: &Tally) -> impl Iterator<Item = u32> + use<> {
-    (1..=tally.events).rev().zip(0..EVENTS_MAX).map(|(event, _)| event)
-}
-
 /// Whether an account has reviewed the form's current revision. Corrections count too, because a third reading that
 /// settles a dispute can be stored as a correction.
 fn has_read(case: &Case<'_>, target: Target, tally: &Tally, reader: AccountId) -> Result<bool, RowError> {
     if case.ledger.level < READ_ONCE_LEVEL {
         return Ok(false);
     }
-    for number in events_of(tally) {
-        let event = case.rows.event(target.contest, target.station, number)?;
-        let Some(event) = event.filter(|event| event.revision == tally.revision) else { break };
+    let read = |number| case.rows.event(target.contest, target.station, number);
+    let mut number = tally.events;
+    let mut revision = tally.revision;
+    for _ in 0..EVENTS_MAX {
+        let Some(event) = read(number)?.filter(|event| event.revision == revision) else { break };
+        // An undo brings an earlier revision back, and with it the readers of that revision.
+        if let Some(ImportMark::Undo { kept, .. }) = event.import {
+            number = kept;
+            revision = read(kept)?.map_or(0, |event| event.revision);
+            continue;
+        }
+        number -= 1;
         if event.account == reader && matches!(event.kind, EventKind::Review | EventKind::Correction) {
             return Ok(true);
         }
@@ -85,7 +89,7 @@ pub(super) fn decide(
     let readings = match (agrees, &before.readings) {
         (true, _) => Readings::Agreed,
         (false, Readings::Differ(second)) => Readings::Differ(second.clone()),
-        (false, Readings::One | Readings::Agreed) => Readings::Differ(reading),
+        (false, Readings::One | Readings::Agreed) => Readings::Differ(reading.into()),
     };
     let disputed = readings.differing().map(|second| self::differences(&before.form, &second.form));
     let flags = flags_with(&before.flags, disputed);

@@ -2,6 +2,7 @@
 //!
 //! Invariant: a form's row, its event, its change feed entry and the sums of its regions change together.
 
+use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -15,7 +16,7 @@ use crate::ids::{AttachmentId, LogTime};
 use crate::outcome::{FormProblem, Outcome, Refusal};
 use crate::region::Level;
 use crate::row::{Change, Row, RowKey};
-use crate::station::{CountKind, Event, EventKind, Station, Tally};
+use crate::station::{CountKind, Event, EventKind, IMPORT_LEVEL, ImportMark, Station, Tally};
 
 use super::draft::{Case, Draft};
 use super::error::{Contradiction, DecideError, Stop};
@@ -74,6 +75,19 @@ pub(super) fn current<'a>(case: &Case<'a>, seen: TargetRevision) -> Result<&'a T
     tally.filter(|tally| tally.revision == seen.revision).ok_or(Stop::Refused(stale))
 }
 
+/// The station's form and its last event, if an undo took that form out of the count.
+pub(super) fn undone_report<'a>(
+    case: &Case<'a>,
+    Target { contest, station }: Target,
+) -> Result<Option<(&'a Tally, &'a Event)>, DecideError> {
+    if case.ledger.level < IMPORT_LEVEL {
+        return Ok(None);
+    }
+    let Some(tally) = case.rows.set_aside(contest, station)? else { return Ok(None) };
+    let last = case.rows.event(contest, station, tally.events)?.ok_or(Contradiction::LastEvent)?;
+    Ok(last.undoes_report().then_some((tally, last)))
+}
+
 pub(super) fn invalid_state(tally: &Tally) -> Stop {
     Refusal::InvalidState { state: tally.state, current_revision: tally.revision }.into()
 }
@@ -105,11 +119,12 @@ pub(super) struct Remarks {
     pub(super) reading: Option<Form>,
     pub(super) differences: Vec<Field>,
     pub(super) level: Option<Level>,
+    pub(super) undo: Option<ImportMark>,
 }
 
 /// A permitted action on a form, with the form's state before and after the action.
 ///
-/// `after` is complete except for `events`, `index` and `at`, which [`write`] fills in.
+/// `after.events` counts the earlier events. [`write`] advances it, and fills in `index` and `at`.
 pub(super) struct Step<'a> {
     pub(super) kind: EventKind,
     pub(super) by: &'a Account,
@@ -128,11 +143,15 @@ pub(super) fn write(
 ) -> Result<Outcome, DecideError> {
     let Target { contest, station } = target;
     let Step { kind, by, before, mut after, leaf_index, remarks } = step;
-    let sequence = before.map_or(0, |tally| tally.events).checked_add(1).ok_or(Contradiction::Overflow)?;
+    let sequence = after.events.checked_add(1).ok_or(Contradiction::Overflow)?;
     after.events = sequence;
     after.index = case.place.index;
     after.at = case.now;
     let carries_form = matches!(kind, EventKind::Report | EventKind::Correction);
+    let written = case.header.principal.import().map(|import| {
+        draft.put(RowKey::Import(import, case.place.index), Row::Import(by.id));
+        ImportMark::Write { import, before: before.cloned().map(Box::new) }
+    });
     let event = Event {
         kind,
         revision: after.revision,
@@ -153,11 +172,13 @@ pub(super) fn write(
         attachments: remarks.attachments,
         observed_at: remarks.observed_at,
         count_kind: remarks.count_kind,
-        reading: remarks.reading,
+        reading: remarks.reading.map(Into::into),
         differences: remarks.differences,
         level: remarks.level,
+        import: remarks.undo.or(written),
     };
-    draft.change_sums(SumsChange::replace(target, before, Some(&after), 1));
+    let is_counted = kind != EventKind::Withdrawal;
+    draft.change_sums(SumsChange::replace(target, before, is_counted.then_some(&after), 1));
     let outcome = request::tallied(contest, station, &event);
     let change = Change { contest, station, event: sequence };
     for attachment in &event.attachments {
@@ -169,7 +190,12 @@ pub(super) fn write(
     }
     draft.put(RowKey::Change(case.place.index, case.place.item), Row::Change(change));
     draft.put(RowKey::Event(contest, station, sequence), Row::Event(event));
-    draft.put(RowKey::Tally(contest, station), Row::Tally(after));
+    if is_counted {
+        draft.put(RowKey::Tally(contest, station), Row::Tally(after));
+    } else {
+        draft.delete(RowKey::Tally(contest, station));
+        draft.put(RowKey::SetAside(contest, station), Row::SetAside(after));
+    }
     Ok(outcome)
 }
 

@@ -13,13 +13,14 @@ use crate::complaint::ComplaintVerdict;
 use crate::contest::Contest;
 use crate::earlier::{Contestant, EarlierResult};
 use crate::flag::RuleSet;
-use crate::ids::{AccountId, AttachmentId, ContestId, LogTime, NodeId};
+use crate::form::LONE_TOTAL_LEVEL;
+use crate::ids::{AccountId, AttachmentId, ContestId, ImportId, LogTime, NodeId};
 use crate::log::{CheckpointKind, Cosigned, LogCommand, NodeSignature, SignedText};
 use crate::principal::Principal;
 use crate::row::{Row, RowKey};
 use crate::sample::{self, FOUNDED_AT, World, item, ppwp, region, station};
 use crate::seats::{ConstituencySeats, SeatPlan};
-use crate::station::Submission;
+use crate::station::{CountKind, IMPORT_LEVEL, Submission};
 
 use super::script::Script;
 use super::{steps, world};
@@ -35,7 +36,13 @@ struct Recorder {
 }
 
 impl Recorder {
-    fn entry(&mut self, principal: Principal, items: Vec<Item>) {
+    fn entry(&mut self, principal: Principal, mut items: Vec<Item>) {
+        // Officers must send whole forms, so only a few entries get lone totals.
+        if self.world.model.ledger().level >= LONE_TOTAL_LEVEL && self.world.index.is_multiple_of(3) {
+            for item in &mut items {
+                reduce_form(&mut item.command, self.world.index);
+            }
+        }
         self.world.entry(principal, items.clone());
         self.proposals.push(sample::proposal(principal, self.world.now - FOUNDED_AT, items));
     }
@@ -52,6 +59,11 @@ impl Recorder {
             // Add a report after the command, in the same entry. This tests that the command's events shift the
             // report's position in the change feed.
             self.entry(principal, [item(command), item(report(script, ppwp())?)].into());
+            return Some(());
+        }
+        if level >= IMPORT_LEVEL && choice >= 0xd0 {
+            let (principal, command) = import_step(script, &self.world)?;
+            self.entry(principal, [item(command)].into());
             return Some(());
         }
         let step = steps::next(script, &self.world)?;
@@ -85,6 +97,17 @@ pub fn history(level: u32, data: &[u8]) -> Vec<Proposal> {
     recorder.proposals
 }
 
+/// Gives the command's form lone totals, if it has a form. See [`sample::to_lone_totals`] for `parts`.
+fn reduce_form(command: &mut Command, parts: u64) {
+    if let Command::OnForm { step, .. } = command
+        && let FormStep::Report { submission: Submission { form, .. } }
+        | FormStep::Correct { submission: Submission { form, .. }, .. }
+        | FormStep::Review { form, .. } = step
+    {
+        sample::to_lone_totals(form, parts);
+    }
+}
+
 fn amend(amendment: Amendment) -> Command {
     Command::Amend { amendment, reason: String::from("SK 1") }
 }
@@ -106,6 +129,30 @@ fn report(script: &mut Script<'_>, contest: ContestId) -> Option<Command> {
     let reason = Some(String::from("sesuai formulir"));
     let submission = Submission { form, confirm: RuleSet(!1), reason, ..Submission::default() };
     Some(FormStep::Report { submission }.on(contest, station(script.choose(&world::stations())?)))
+}
+
+/// A form that one of two imports writes, or an undo of that import.
+fn import_step(script: &mut Script<'_>, world: &World) -> Option<(Principal, Command)> {
+    let choice = script.byte()?;
+    let number = choice % 2;
+    // Two stations only, so that an undo often meets a form of its import.
+    let code = station(script.choose(&sample::STATIONS[..2])?);
+    if choice >= 0x80 {
+        let step = FormStep::Undo { import: ImportId([number; 8]), reason: "berkas keliru".into() };
+        return Some((sample::ADMIN, step.on(ppwp(), code)));
+    }
+    let submission = Submission {
+        form: script.plausible_form()?,
+        confirm: RuleSet(!1),
+        reason: Some("dari berkas".into()),
+        count_kind: if choice < 0x10 { CountKind::Revote } else { CountKind::Regular },
+        ..Submission::default()
+    };
+    let step = match world.revision(code) {
+        0 => FormStep::Report { submission },
+        revision => FormStep::Correct { revision, submission },
+    };
+    Some((sample::importer(number), step.on(ppwp(), code)))
 }
 
 /// A valid command of a kind that the random steps seldom produce.

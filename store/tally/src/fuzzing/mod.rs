@@ -89,7 +89,8 @@ pub fn forms(data: &[u8]) {
     let mut script = Script::of(data);
     let contest = sample::contest();
     let station = world::station_of(&mut script);
-    let form = script.wild_form();
+    let mut form = script.wild_form();
+    sample::to_lone_totals(&mut form, script.byte().unwrap_or(0).into());
     let flags = check(&form, &contest, &station);
     assert!(flags.is_sorted_by(|left, right| left.rule < right.rule), "{flags:?}");
     for flag in &flags {

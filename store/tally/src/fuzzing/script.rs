@@ -62,6 +62,8 @@ impl<'a> Script<'a> {
                 let total = self.people();
                 Turnout { dpt, dptb, dpk, total }
             }),
+            registered_total: None,
+            turnout_total: None,
             ballots: has(2).then(|| Ballots {
                 received: self.number(),
                 used: self.number(),
@@ -93,6 +95,8 @@ impl<'a> Script<'a> {
         Some(Form {
             registered: Some(people(all)),
             turnout: Some(Turnout { dpt, dptb: none, dpk: none, total: dpt }),
+            registered_total: None,
+            turnout_total: None,
             ballots: Some(Ballots { received: all, used: total, returned: 0, unused: absent }),
             disabled: Some(none),
             votes: votes.into(),

@@ -3,7 +3,7 @@
 use crate::ids::ContestId;
 use crate::region::StationCode;
 use crate::row::{Change, Row, RowKey};
-use crate::station::{Event, EventKind, Tally};
+use crate::station::{Event, EventKind, ImportMark, Tally};
 
 use super::source::Source;
 
@@ -35,6 +35,7 @@ pub(super) fn walk<S: Source>(
     let mut revision = 0_u32;
     let mut place = (0, 0);
     let mut leaf_index = None;
+    let mut is_missing = true;
     for sequence in 1..=tally.events {
         let row = rows.row(&RowKey::Event(contest, station, sequence))?;
         let Row::Event(event) = row.as_ref() else { return None };
@@ -43,7 +44,13 @@ pub(super) fn walk<S: Source>(
             leaf_index = Some(event.leaf_index);
         }
         revision = revision.checked_add(u32::from(accepted))?;
-        let first = (event.kind == EventKind::Report) == (sequence == 1);
+        // Without a form, only a report can follow, or the move of an undone form.
+        let is_carried = sequence > 1 && event.kind == EventKind::Move;
+        let first = is_carried || (event.kind == EventKind::Report) == is_missing;
+        is_missing = event.undoes_report();
+        if let Some(ImportMark::Undo { kept, .. }) = event.import {
+            returns_to(rows, Change { contest, station, event: kept }, event)?;
+        }
         let later = place < (event.index, event.item);
         let numbered = event.revision == revision && leaf_index == Some(event.leaf_index);
         let read = (event.kind == EventKind::Review) == event.reading.is_some();
@@ -59,6 +66,17 @@ pub(super) fn walk<S: Source>(
         }
     }
     (tally.events > 0).then_some(())
+}
+
+/// Checks that an undo gives the station the numbers that it had after the event `kept`, or no form if it had none.
+fn returns_to<S: Source>(rows: &S, kept: Change, undo: &Event) -> Option<()> {
+    let earlier = rows.row(&RowKey::Event(kept.contest, kept.station, kept.event));
+    let digest = if let Some(Row::Event(earlier)) = earlier.as_deref() {
+        (!earlier.undoes_report()).then_some(earlier.digest)
+    } else {
+        None
+    };
+    (digest == (!undo.undoes_report()).then_some(undo.digest)).then_some(())
 }
 
 /// Whether an event of this kind stores a submitted form. Such an event gives the form a new revision and a leaf index.

@@ -15,7 +15,7 @@ use crate::ids::{AccountId, ContestId, LogTime, RequestKey};
 use crate::neighbourhood::{NeighbourForm, Neighbourhood};
 use crate::region::{Region, RegionCode, StationCode};
 use crate::row::{Change, Ledger, RememberedAnswer, RequestRecord, Row, RowKey};
-use crate::station::{Event, Tally, TallyState};
+use crate::station::{Event, ImportMark, Tally, TallyState};
 
 use super::log::LogCheck;
 use super::recount::{Recount, RegionCounts, add_sums};
@@ -178,6 +178,7 @@ impl<'a, S: Source> Check<'a, S> {
             | (RowKey::LogNode(..), Row::LogNode(_))
             | (RowKey::Signatures, Row::Signatures(_))
             | (RowKey::Storage, Row::Storage(_))
+            | (RowKey::Import(..), Row::Import(_))
             | (RowKey::Node(_), Row::Node(_)) => {}
             (RowKey::SetAside(contest, station), Row::SetAside(tally)) => {
                 self.set_aside(*contest, *station, tally);
@@ -275,6 +276,10 @@ impl<'a, S: Source> Check<'a, S> {
         let extent = history::extent(self.rows, contest, station);
         let known = extent.is_some_and(|(_, events)| (1..=events).contains(&sequence));
         self.require(known, Violation::History(contest, station));
+        if let Some(ImportMark::Write { import, .. }) = event.import {
+            let indexed = self.has(&RowKey::Import(import, event.index));
+            self.require(indexed || clearing, Violation::Change(contest, station));
+        }
         for id in &event.attachments {
             let named = self.has(&RowKey::Attachment(*id));
             self.require(named || clearing, Violation::Attachment(*id));
@@ -332,7 +337,7 @@ impl<'a, S: Source> Check<'a, S> {
         self.require(whole, Violation::History(contest, station));
     }
 
-    /// Checks a withdrawn station. Its form's history must end in `Held`, and it must have no current form.
+    /// Checks a withdrawn or undone form. Its history must end in `Held`, and its station must have no current form.
     fn set_aside(&mut self, contest: ContestId, station: StationCode, tally: &Tally) {
         let held = Tally { state: TallyState::Held, ..tally.clone() };
         let whole = history::walk(self.rows, contest, station, &held).is_some();

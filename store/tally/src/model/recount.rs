@@ -79,7 +79,7 @@ fn add(sum: &mut u64, count: u32) {
 }
 
 fn count_form(sums: &mut Aggregate, tally: &Tally) {
-    let Form { registered, turnout, ballots, disabled, votes, valid, invalid, total } = &tally.form;
+    let Form { registered, turnout, ballots, disabled, votes, valid, invalid, total, .. } = &tally.form;
     add(&mut sums.reported, 1);
     let flagged = tally.findings().count() > 0 || tally.state == TallyState::Disputed;
     add(&mut sums.flagged, u32::from(flagged));
@@ -102,8 +102,10 @@ fn count_form(sums: &mut Aggregate, tally: &Tally) {
     add(valid_sum, valid.unwrap_or(0));
     add(invalid_sum, invalid.unwrap_or(0));
     add(total_sum, total.unwrap_or(0));
-    add(&mut sums.totals.registered, registered.map_or(0, |people| people.total));
-    add(&mut sums.totals.turnout, turnout.map_or(0, |turnout| turnout.total.total));
+    let registered_total = tally.form.registered_total.unwrap_or(0);
+    add(&mut sums.totals.registered, registered.map_or(registered_total, |people| people.total));
+    let turnout_total = tally.form.turnout_total.unwrap_or(0);
+    add(&mut sums.totals.turnout, turnout.map_or(turnout_total, |turnout| turnout.total.total));
 }
 
 fn count_event(sums: &mut Aggregate, event: &Event) {

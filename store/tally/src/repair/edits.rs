@@ -73,6 +73,8 @@ fn place(form: &mut Form, field: Field) -> Option<&mut u32> {
     }
     let first = |row: u16| field.0 - row;
     match field.0 {
+        2 if form.registered.is_none() => form.registered_total.as_mut(),
+        14 if form.turnout.is_none() => form.turnout_total.as_mut(),
         0..=2 => column(form.registered.as_mut()?, first(0)),
         3..=5 => column(&mut form.turnout.as_mut()?.dpt, first(3)),
         6..=8 => column(&mut form.turnout.as_mut()?.dptb, first(6)),

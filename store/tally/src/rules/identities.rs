@@ -39,7 +39,7 @@ pub(super) fn valid_and_invalid_are_total(input: &RuleInput<'_>) -> Option<Findi
 
 /// R09: the total of votes equals the number of voters who voted.
 pub(super) fn total_is_turnout(input: &RuleInput<'_>) -> Option<Finding> {
-    let broken = input.form.total? != input.form.turnout?.total.total;
+    let broken = input.form.total? != input.form.voted()?;
     if broken { finding(Severity::Confirm, [Field::TURNOUT_TOTAL, Field::TOTAL]) } else { None }
 }
 

@@ -8,13 +8,16 @@ use super::identities::{columns, vote_fields};
 use super::input::{Finding, RuleInput, finding};
 
 /// R14: turnout among listed voters must not exceed the number on the voter list. Men, women and the total are each
-/// checked.
+/// checked, where the voter list has them.
 pub(super) fn turnout_within_voter_list(input: &RuleInput<'_>) -> Option<Finding> {
     let voted = columns(input.form.turnout?.dpt);
-    let voter_list = columns(input.form.registered?);
+    let voter_list = match input.form.registered {
+        Some(people) => columns(people).map(Some),
+        None => [None, None, input.form.voter_list()],
+    };
     let exceeded = (0_u16..)
         .zip(voted.into_iter().zip(voter_list))
-        .filter(|(_, (voted, voter_list))| voted > voter_list);
+        .filter(|(_, (voted, voter_list))| voter_list.is_some_and(|listed| *voted > listed));
     let fields = exceeded.flat_map(|(column, _)| [column, column + 3]);
     finding(Severity::Confirm, fields.map(Field))
 }
@@ -26,7 +29,7 @@ pub(super) fn total_within_ballots(input: &RuleInput<'_>) -> Option<Finding> {
     let (limit, field) = if let Some(ballots) = input.form.ballots {
         (u64::from(ballots.received), Field::BALLOTS_RECEIVED)
     } else {
-        let voter_list = u64::from(input.form.registered?.total);
+        let voter_list = u64::from(input.form.voter_list()?);
         (voter_list + voter_list.div_ceil(50), Field::REGISTERED_TOTAL)
     };
     if total > limit { finding(Severity::Hold, [field, Field::TOTAL]) } else { None }
@@ -54,7 +57,7 @@ pub(super) fn station_size(input: &RuleInput<'_>) -> Option<Finding> {
     }
     let size = STATION_SIZES.iter().find(|size| size.contest_kind == input.contest.kind)?;
     let form = input.form;
-    let registered = form.registered.filter(|people| people.total > size.registered_max);
+    let registered = form.voter_list().filter(|voters| *voters > size.registered_max);
     let registered = registered.map(|_| Field::REGISTERED_TOTAL);
     finding(Severity::Hold, registered.into_iter().chain(excess_vote_fields(form, size)))
 }

@@ -9,7 +9,7 @@ use super::input::{Finding, RuleInput, finding};
 
 /// R16: the form is put on hold if its voter list total is above 150 % or below 67 % of the total in the register.
 pub(super) fn voter_list_matches_register(input: &RuleInput<'_>) -> Option<Finding> {
-    let form = u64::from(input.form.registered?.total);
+    let form = u64::from(input.form.voter_list()?);
     let register = u64::from(input.station.registered?);
     // From `AMENDMENTS_LEVEL` on, a voter count of 0 in the register means "not known".
     if form == register || (register == 0 && input.circumstances.level >= AMENDMENTS_LEVEL) {

@@ -23,8 +23,8 @@ pub(super) fn one_option_has_all(input: &RuleInput<'_>) -> Option<Finding> {
 
 /// R23: adds a note if turnout is below 30 % of the voter list, or is 100 % or more.
 pub(super) fn turnout_is_usual(input: &RuleInput<'_>) -> Option<Finding> {
-    let voted = u64::from(input.form.turnout?.total.total);
-    let voter_list = u64::from(input.form.registered?.total);
+    let voted = u64::from(input.form.voted()?);
+    let voter_list = u64::from(input.form.voter_list()?);
     let rare = voted >= voter_list || voted * 10 < voter_list * 3;
     // Skip an empty voter list, because its turnout percentage is undefined. A form with only zeros is therefore
     // skipped too; R21 flags it.
@@ -39,8 +39,8 @@ pub(super) fn invalid_and_special_are_few(input: &RuleInput<'_>) -> Option<Findi
     let invalid =
         form.invalid.zip(form.total).is_some_and(|(invalid, total)| more_than_a_tenth(invalid, total));
     let invalid = invalid.then_some([Field::INVALID, Field::TOTAL]);
-    let special = form.turnout.zip(form.registered).is_some_and(|(turnout, registered)| {
-        registered.total > 0 && more_than_a_tenth(turnout.dpk.total, registered.total)
+    let special = form.turnout.zip(form.voter_list()).is_some_and(|(turnout, voter_list)| {
+        voter_list > 0 && more_than_a_tenth(turnout.dpk.total, voter_list)
     });
     let special = special.then_some([Field::REGISTERED_TOTAL, Field::TURNOUT_DPK_TOTAL]);
     finding(Severity::Note, invalid.into_iter().chain(special).flatten())

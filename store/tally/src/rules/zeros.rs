@@ -11,7 +11,7 @@ pub(super) fn all_zeros(input: &RuleInput<'_>) -> Option<Finding> {
     if form.boxes().all(|(_, count)| count == 0) {
         return finding(Severity::Hold, form.boxes().map(|(field, _)| field));
     }
-    let uncounted = form.total? == 0 && form.turnout?.total.total > 0;
+    let uncounted = form.total? == 0 && form.voted()? > 0;
     if uncounted { finding(Severity::Hold, [Field::TURNOUT_TOTAL, Field::TOTAL]) } else { None }
 }
 

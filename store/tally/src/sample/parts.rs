@@ -10,7 +10,8 @@ use crate::command::{
     StationDefinition,
 };
 use crate::contest::{Contest, ContestOption, ContestStatus};
-use crate::ids::{AccountId, ContestId, LogTime, NodeId, SessionId};
+use crate::form::Form;
+use crate::ids::{AccountId, ContestId, ImportId, LogTime, NodeId, SessionId};
 use crate::principal::Principal;
 use crate::region::{RegionCode, StationCode};
 use crate::station::StationKind;
@@ -129,4 +130,21 @@ pub const fn item(command: Command) -> Item {
 pub const fn proposal(principal: Principal, after_ms: u64, items: Vec<Item>) -> Proposal {
     let proposed_at = LogTime(FOUNDED_AT + after_ms);
     Proposal { header: Header { principal, node: NodeId(1), proposed_at }, items }
+}
+
+/// Reduces parts of a form to their totals: the voter list if bit 0 of `parts` is set, the turnout if bit 1 is.
+pub fn to_lone_totals(form: &mut Form, parts: u64) {
+    if parts & 1 != 0 {
+        form.registered_total = form.voter_list();
+        form.registered = None;
+    }
+    if parts & 2 != 0 {
+        form.turnout_total = form.voted();
+        form.turnout = None;
+    }
+}
+
+/// [`ADMIN`], writing for the import whose identifier repeats the byte `number`.
+pub const fn importer(number: u8) -> Principal {
+    Principal::Import { account: AccountId(1), session: SessionId([1; 16]), import: ImportId([number; 8]) }
 }

@@ -2,10 +2,13 @@
 //!
 //! Invariant: an event never changes once written, and the last event matches the form's current `Tally`.
 
+use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::borrow::Borrow;
 
 use super::count_kind::CountKind;
+use super::import::ImportMark;
 use super::state::TallyState;
 use crate::account::Role;
 use crate::flag::{Flag, RuleSet};
@@ -16,7 +19,7 @@ use crate::region::{Level, StationCode};
 /// The kind of an event in a form's history. Each kind is stored as a number, which must never change.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum EventKind {
-    /// The first form.
+    /// The first form, or the first after an undone one.
     Report,
     /// A form that replaces an older one.
     Correction,
@@ -30,8 +33,8 @@ pub enum EventKind {
     Certification,
     /// A correction approved by a second person.
     Approval,
-    /// The form was taken out of the count, because the station was withdrawn or moved. This variant and those below
-    /// need feature level 4.
+    /// The form was taken out of the count, because the station was withdrawn or moved, or its import was undone. This
+    /// variant and those below need feature level 4.
     Withdrawal,
     /// Put back into the count, because the station was restored.
     Restoration,
@@ -137,11 +140,13 @@ pub struct Event {
     pub observed_at: Option<LogTime>,
     pub count_kind: CountKind,
     /// The reviewer's reading. Set for a review.
-    pub reading: Option<Form>,
+    pub reading: Option<Box<Form>>,
     /// Boxes in which the reading differs from the form.
     pub differences: Vec<Field>,
     /// The region level that certified the form. Present only in a certification event.
     pub level: Option<Level>,
+    /// Set if an import wrote the event, or if the event undoes one.
+    pub import: Option<ImportMark>,
 }
 
 impl Event {
@@ -149,6 +154,23 @@ impl Event {
         let &Self { revision, index, term, at, digest, leaf_index, node, .. } = self;
         Receipt { contest, station, revision, index, term, at, digest, leaf_index, node }
     }
+}
+
+/// The label of a form with this history: the kind of its last irregular count, such as a recount or a repeated vote.
+pub fn count_kind_of<E: Borrow<Event>>(history: &[E]) -> Option<CountKind> {
+    history.iter().fold(None, |mark, event| event.borrow().count_kind.mark_after(mark))
+}
+
+/// The photos of a form with this history: the most recently attached ones. Photos still apply after a correction, but
+/// not after an irregular count. An undo names the photos that apply again.
+pub fn photos_of<E: Borrow<Event>>(history: &[E]) -> &[AttachmentId] {
+    let decides =
+        |event: &&Event| !event.attachments.is_empty() || event.count_kind.is_irregular() || event.is_undo();
+    history
+        .iter()
+        .map(Borrow::<Event>::borrow)
+        .rfind(decides)
+        .map_or(&[], |event| event.attachments.as_slice())
 }
 
 /// The officer's proof that a form is stored: the `receipt` of the HTTP API.

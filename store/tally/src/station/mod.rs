@@ -5,8 +5,10 @@
 
 mod count_kind;
 mod history;
+mod import;
 mod state;
 
+use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -17,7 +19,8 @@ use crate::ids::{AccountId, AttachmentId, FormDigest, LogTime, NodeId};
 use crate::region::{Level, StationCode};
 
 pub use count_kind::{CountKind, UNMARKED_LEVEL};
-pub use history::{Event, EventKind, Receipt};
+pub use history::{Event, EventKind, Receipt, count_kind_of, photos_of};
+pub use import::{IMPORT_LEVEL, ImportMark, UndoState};
 pub use state::TallyState;
 
 /// Domestic stations with this number or a higher one are special locations.
@@ -144,8 +147,8 @@ pub enum Readings {
     One,
     /// A second account read the form and entered the same values as the author.
     Agreed,
-    /// Another account read different values, and the dispute is open.
-    Differ(Reading),
+    /// Another account read different values, and the dispute is open. Boxed, because few forms are disputed.
+    Differ(Box<Reading>),
 }
 
 impl Readings {

@@ -34,6 +34,8 @@ pub(crate) fn published(row: [u32; 21]) -> Form {
     Form {
         registered: Some(registered),
         turnout: Some(Turnout { dpt, dptb, dpk, total }),
+        registered_total: None,
+        turnout_total: None,
         ballots: None,
         disabled: None,
         votes: row[..3].into(),

@@ -53,7 +53,7 @@ fn matching_second_reading_marks_form_reviewed() {
     assert_eq!(review(&mut world, 0, 202), (TallyState::Reviewed, Vec::new()));
     let event = world.event(HERE, 2);
     assert_eq!((event.kind, event.revision, event.leaf_index), (EventKind::Review, 1, 0));
-    assert_eq!(event.reading.as_ref(), Some(&read(202)));
+    assert_eq!(event.reading.as_deref(), Some(&read(202)));
     assert!(event.form.is_none() && world.tally(HERE).flags.is_empty());
     // A correction discards the earlier review, so the form is `Reported` again.
     world.accept(OFFICER, correction_of(HERE, 1, submission_of(201)));

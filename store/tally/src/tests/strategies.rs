@@ -45,6 +45,8 @@ fn form_of(count: BoxedStrategy<u32>, votes: impl Strategy<Value = Vec<u32>>) ->
         |(registered, turnout, ballots, disabled, votes, [valid, invalid, total])| Form {
             registered,
             turnout,
+            registered_total: None,
+            turnout_total: None,
             ballots,
             disabled,
             votes,
@@ -69,6 +71,8 @@ pub(super) fn form() -> impl Strategy<Value = Form> {
         Form {
             registered: Some(half(total + absent)),
             turnout: Some(Turnout { dpt, dptb: none, dpk: none, total: dpt }),
+            registered_total: None,
+            turnout_total: None,
             ballots: Some(Ballots { received: total + absent, used: total, returned: 0, unused: absent }),
             disabled: Some(none),
             votes: votes.into(),

@@ -53,6 +53,8 @@ fn form_matches_golden_bytes() {
     let whole = Form {
         registered: Some(people(1)),
         turnout: Some(Turnout { dpt: people(4), dptb: people(7), dpk: people(10), total: people(13) }),
+        registered_total: None,
+        turnout_total: None,
         ballots: Some(Ballots { received: 16, used: 17, returned: 18, unused: 19 }),
         disabled: Some(people(20)),
         valid: Some(23),
@@ -61,13 +63,20 @@ fn form_matches_golden_bytes() {
         votes: vec![0, 300],
     };
     let partial = Form { invalid: Some(4), votes: vec![128], ..Form::default() };
-    for (form, golden) in
-        [(whole, "7f0102030405060708090a0b0c0d0e0f1011121314151617181900ac02"), (partial, "20048001")]
-    {
+    let totals = Form { registered_total: Some(9), turnout_total: Some(8), ..partial.clone() };
+    let mixed = Form { registered: Some(people(1)), turnout_total: Some(8), ..partial.clone() };
+    for (form, golden) in [
+        (whole, "7f0102030405060708090a0b0c0d0e0f1011121314151617181900ac02"),
+        (partial, "20048001"),
+        (totals, "a0030908048001"),
+        (mixed, "a10201020308048001"),
+    ] {
         let bytes = forms::encode(&form);
         assert_eq!((hex(&bytes).as_str(), forms::decode(&bytes)), (golden, Some(form)));
     }
     assert_eq!(forms::decode(&[0, 0x80, 0]), None, "a longer spelling of 0");
+    assert_eq!(forms::decode(&[0x81, 1, 1, 2, 3, 3]), None, "a part beside its lone total");
+    assert_eq!(forms::decode(&[0x80, 4, 1]), None, "an unknown part");
 }
 
 #[test]

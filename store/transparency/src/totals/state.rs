@@ -48,11 +48,7 @@ impl<'a, Q: StateQueries + ?Sized> Advance<'a, Q> {
                 ControlFlow::Continue(())
             })?;
         }
-        let mut forms = PastForms::new(state, to);
-        if let Some((first, last)) = changed.keys().next().zip(changed.keys().next_back()) {
-            forms.find_withdrawn((first.0, last.0), RegionCode::NATION)?;
-        }
-        Ok(Self { forms, changed, tree: tree.clone() })
+        Ok(Self { forms: PastForms { state, index: to }, changed, tree: tree.clone() })
     }
 
     /// Recomputes the changed villages step by step while `should_continue` returns true. Returns `None` if it stops
@@ -94,47 +90,28 @@ impl<'a, Q: StateQueries + ?Sized> Advance<'a, Q> {
 struct PastForms<'a, Q: ?Sized> {
     state: &'a Q,
     index: u64,
-    /// The forms whose station was withdrawn after `index`, each with its number of events.
-    withdrawn: BTreeMap<(ContestId, StationCode), u32>,
 }
 
-impl<'a, Q: StateQueries + ?Sized> PastForms<'a, Q> {
-    const fn new(state: &'a Q, index: u64) -> Self {
-        Self { state, index, withdrawn: BTreeMap::new() }
-    }
-
-    /// Collects a region's forms that were withdrawn after `self.index`, in the contests from `first` to `last`.
-    fn find_withdrawn(
-        &mut self,
-        (first, last): (ContestId, ContestId),
-        region: RegionCode,
-    ) -> Result<(), Q::Error> {
-        let Some((lowest, highest)) = region.station_range() else { return Ok(()) };
-        self.state.rows(
-            &RowKey::SetAside(first, lowest),
-            &RowKey::SetAside(last, highest),
-            &mut |key, row| {
-                if let (RowKey::SetAside(contest, station), Row::SetAside(tally)) = (key, row)
-                    && tally.index > self.index
-                {
-                    self.withdrawn.insert((contest, station), tally.events);
-                }
-                ControlFlow::Continue(())
-            },
-        )
-    }
-
+impl<Q: StateQueries + ?Sized> PastForms<'_, Q> {
     /// Builds one table per village, as of log index `self.index`. Skips villages that had no form at that index.
     /// `villages` must be sorted.
     fn tables(&self, villages: &[Village]) -> Result<BTreeMap<Village, Vec<TableRow>>, Q::Error> {
         let mut ranges = Vec::new();
-        let mut changed = Vec::new();
+        let mut set_aside = Vec::new();
         for &(contest, village) in villages {
             let Some((first, last)) = village.station_range() else { continue };
             ranges.push((RowKey::Tally(contest, first), RowKey::Tally(contest, last)));
-            let withdrawn = self.withdrawn.range((contest, first)..=(contest, last));
-            changed.extend(withdrawn.map(|(&(contest, station), &event)| Change { contest, station, event }));
+            set_aside.push((RowKey::SetAside(contest, first), RowKey::SetAside(contest, last)));
         }
+        // Read only these villages: an undone import can leave such a row for every station.
+        let mut changed = Vec::new();
+        self.state.rows_in(&set_aside, &mut |key, row| {
+            if let (RowKey::SetAside(contest, station), Row::SetAside(tally)) = (key, row)
+                && tally.index > self.index
+            {
+                changed.push(Change { contest, station, event: tally.events });
+            }
+        })?;
         let mut tables: BTreeMap<Village, Vec<TableRow>> = BTreeMap::new();
         self.state.rows_in(&ranges, &mut |key, row| {
             let (RowKey::Tally(contest, station), Row::Tally(tally)) = (key, row) else { return };
@@ -210,8 +187,7 @@ impl SignedTotals {
             return Ok(None);
         };
         let village = station.village();
-        let mut past = PastForms::new(state, *index);
-        past.find_withdrawn((contest, contest), village)?;
+        let past = PastForms { state, index: *index };
         let forms = past.tables(&[(contest, village)])?.into_values().next().unwrap_or_default();
         if !forms.iter().any(|row| row.code == station.number()) {
             return Ok(None);

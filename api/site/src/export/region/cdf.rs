@@ -1,104 +1,73 @@
 //! Results of a region in the common data format of NIST SP 1500-100 version 2, as JSON.
 //!
-//! Vote counts equal those of `/results` for the same view. Two figures that form a ratio, such as turnout and
-//! registered voters, must be summed over the same forms. If they cannot be, they are omitted. Facts for which the
-//! format has no field, such as held forms, go into `Notes`.
+//! The format cannot give a figure's basis. So a figure that some counted forms lack is omitted, and turnout and
+//! registered voters are summed over the forms with both. Facts for which the format has no field, such as held forms,
+//! go into `Notes`.
 
-use std::collections::BTreeMap;
-
-use api_contract::dto::results::{Progress, ResultChild, ResultsPage, Totals};
-use api_contract::dto::text::day;
-use api_reads::elections;
-use api_reads::ports::{ReadError, StateView};
+use api_contract::demo;
+use api_contract::dto::text::{day, grouped};
+use api_reads::notices::NoticeKind;
+use api_reads::standing::{Count, Place, Standing};
 use serde_json::{Value, json};
 use tally::contest::{Contest, ContestOption};
-use tally::region::{Level, RegionCode, StationCode};
-use tally::shares::Shares;
+use tally::region::Level;
+use tally::shares::FigureKind;
+
+use super::sheet;
 
 /// The timestamp that a report carries if it has no results yet.
 const NEVER: &str = "1970-01-01T00:00:00Z";
 
 struct Unit<'a> {
-    code: &'a str,
+    code: String,
     name: &'a str,
     /// The reporting unit's type in the NIST format. If NIST defines no suitable type, the second value is Rakit's own
     /// name for the type.
     kind: (&'static str, Option<&'static str>),
-    progress: Option<&'a Progress>,
-    totals: Option<&'a Totals>,
-    shares: Option<Shares>,
+    is_station: bool,
+    count: &'a Count,
 }
 
-/// The turnout and invalid-vote ratios, keyed by region or station code. Covers the region and its direct children,
-/// except stations that have no counted form.
-pub(super) fn shares(
-    view: &dyn StateView,
-    page: &ResultsPage,
-    contest: &Contest,
-    region: RegionCode,
-) -> Result<BTreeMap<String, Shares>, ReadError> {
-    let mut shares =
-        BTreeMap::from([(page.region.code.clone(), api_reads::shares::read(view, &contest.id, region)?)]);
-    let own = elections::narrowed(view, contest, region).id;
-    for child in &page.children {
-        let (code, of_child) = match child {
-            ResultChild::Region(line) => {
-                let code = RegionCode::parse(&line.code);
-                (&line.code, code.map(|code| api_reads::shares::read(view, &contest.id, code)).transpose()?)
-            }
-            ResultChild::Station(line) => {
-                let code = StationCode::parse(&line.code).filter(|_| line.totals.is_some());
-                let tally = code.map(|code| view.tally(&own, code)).transpose()?.flatten();
-                (&line.code, tally.map(|tally| Shares::of(&tally.form)))
-            }
-        };
-        shares.extend(of_child.map(|of_child| (code.clone(), of_child)));
+/// States what `VotersParticipated` and `VotersRegistered` rest on, unless that is all counted forms.
+fn voters_note(count: &Count) -> Option<String> {
+    let voters = count.voters().filter(|voters| voters.forms < count.progress().counted())?;
+    let forms = grouped(voters.forms);
+    Some(format!(
+        "VotersParticipated dan VotersRegistered dijumlahkan dari {forms} formulir yang memuat keduanya."
+    ))
+}
+
+fn notes(standing: &Standing) -> String {
+    let mut notes = vec![sheet::notices(standing), format!("{}.", standing.progress().counts())];
+    notes.extend(sheet::statement(standing));
+    notes.extend(voters_note(standing.count()));
+    for child in standing.children() {
+        let progress = child.count.progress();
+        let held = (progress.held() > 0).then(|| format!("{}.", progress.counts()));
+        let own: Vec<String> = held.into_iter().chain(voters_note(&child.count)).collect();
+        if !own.is_empty() {
+            notes.push(format!("{}: {}", standing.label(child), own.join(" ")));
+        } else if child.place.count_kind().is_some() {
+            notes.push(format!("{}.", standing.label(child)));
+        }
     }
-    Ok(shares)
+    notes.join(" ")
 }
 
 /// Builds the report for a region and its direct children.
-pub(super) fn report(
-    page: &ResultsPage,
-    contest: &Contest,
-    shares: &BTreeMap<String, Shares>,
-    notes: &[String],
-) -> Value {
+pub(super) fn report(standing: &Standing) -> Value {
     // The format allows only whole seconds.
-    let second = page.as_of.at.as_deref().and_then(|at| at.get(..19)).map(|at| format!("{at}Z"));
+    let second = standing.as_of().at.and_then(|at| Some(format!("{}Z", at.get(..19)?)));
     let at = second.as_deref().unwrap_or(NEVER);
-    let units = units(page, shares);
-    let progress = &page.progress;
-    let mut notes = [
-        &[format!(
-            "Hasil sementara, bukan hasil resmi. {} dari {} TPS masuk; {} ditahan dan tidak dijumlahkan.",
-            progress.reported, progress.stations, progress.held
-        )],
-        notes,
-    ]
-    .concat();
-    let turnout = shares.get(&page.region.code).copied().unwrap_or_default().turnout;
-    if turnout.forms < progress.reported.saturating_sub(progress.held) {
-        notes.push(format!(
-            "VotersParticipated dan VotersRegistered dijumlahkan dari {} formulir yang memuat keduanya.",
-            turnout.forms
-        ));
-    }
-    for child in &page.children {
-        if let ResultChild::Station(line) = child {
-            notes.extend(line.count_kind.as_ref().map(|_| format!("{}.", line.label())));
-        }
-    }
-    // A held form is not in the sums, so it makes the results incomplete.
-    let complete = progress.stations > 0 && progress.reported == progress.stations && progress.held == 0;
-    let village = page.region.level == Level::Village.name();
+    let (contest, units) = (standing.contest(), units(standing));
+    let (complete, village) = (standing.progress().is_complete(), standing.code().level() == Level::Village);
     let mut report = json!({
         "@type": "ElectionResults.ElectionReport",
         "Format": if village { "precinct-level" } else { "summary-contest" },
         "GeneratedDate": at,
         "Issuer": "Rakit",
         "IssuerAbbreviation": "Rakit",
-        "Notes": notes.join(" "),
+        "Notes": notes(standing),
         "SequenceStart": 1,
         "SequenceEnd": 1,
         "Status": if complete { "unofficial-complete" } else { "unofficial-partial" },
@@ -107,18 +76,18 @@ pub(super) fn report(
             "@type": "ElectionResults.ExternalIdentifier",
             "Type": "other",
             "OtherType": "rakit-index",
-            "Value": page.as_of.index.to_string(),
+            "Value": standing.index().to_string(),
         }],
         "GpUnit": gp_units(&units),
-        "Election": [election(page, contest, &units, at)],
+        "Election": [election(standing, &units, at)],
     });
     let parties: Vec<Value> = contest.options.iter().filter(|option| option.is_party()).map(party).collect();
     if let Some(fields) = report.as_object_mut().filter(|_| !parties.is_empty()) {
         fields.insert("Party".to_owned(), parties.into());
     }
-    if let Some(fields) = report.as_object_mut().filter(|_| page.as_of.rehearsal || page.as_of.demo.is_some())
-    {
-        let kind = page.as_of.demo.as_deref().filter(|_| !page.as_of.rehearsal).unwrap_or("rehearsal");
+    let tests = [(NoticeKind::Rehearsal, "rehearsal"), (NoticeKind::Demo, demo::NOTICE)];
+    let test = tests.into_iter().find(|(notice, _)| standing.notices().has(*notice));
+    if let Some((fields, (_, kind))) = report.as_object_mut().zip(test) {
         fields.extend([("IsTest".to_owned(), true.into()), ("TestType".to_owned(), kind.into())]);
     }
     report
@@ -142,9 +111,10 @@ fn party(option: &ContestOption) -> Value {
     json!({ "@type": "ElectionResults.Party", "@id": format!("party-{}", option.id), "Name": text(&option.name) })
 }
 
-fn election(page: &ResultsPage, contest: &Contest, units: &[Unit<'_>], at: &str) -> Value {
+fn election(standing: &Standing, units: &[Unit<'_>], at: &str) -> Value {
+    let contest = standing.contest();
     let polled = contest.poll_day.map_or_else(|| at.get(..10).unwrap_or_default().to_owned(), day);
-    let scope = unit_id(&page.region.code);
+    let scope = unit_id(&standing.region().code);
     let by_party = is_by_party(contest);
     let selections = contest.options.iter().map(|option| selection(&option.id, option.is_party(), units));
     let has_lists = contest.options.iter().any(ContestOption::is_party);
@@ -155,8 +125,8 @@ fn election(page: &ResultsPage, contest: &Contest, units: &[Unit<'_>], at: &str)
         "Name": contest.name,
         "ElectionDistrictId": scope,
         "VoteVariation": if has_lists { "proportional" } else { "plurality" },
-        "TotalSubUnits": page.progress.stations,
-        "SubUnitsReported": page.progress.reported,
+        "TotalSubUnits": standing.progress().stations(),
+        "SubUnitsReported": standing.progress().received(),
         "ContestSelection": selections.collect::<Value>(),
     });
     if let Some(fields) = counted.as_object_mut().filter(|_| !by_party) {
@@ -203,10 +173,10 @@ fn candidate(contest: &Contest, option: &ContestOption) -> Value {
 
 fn selection(option: &str, by_party: bool, units: &[Unit<'_>]) -> Value {
     let count = |unit: &Unit<'_>| {
-        let votes = unit.totals?.votes.of(option)?;
+        let votes = unit.count.on_forms()?.of(option)?;
         Some(json!({
             "@type": "ElectionResults.VoteCounts",
-            "GpUnitId": unit_id(unit.code),
+            "GpUnitId": unit_id(&unit.code),
             "Type": "total",
             "Count": votes,
         }))
@@ -225,65 +195,51 @@ fn selection(option: &str, by_party: bool, units: &[Unit<'_>]) -> Value {
 }
 
 fn ballots(unit: &Unit<'_>) -> Option<Value> {
-    let (totals, both) = (unit.totals?, unit.shares?.invalid);
     let mut counts = json!({
         "@type": "ElectionResults.BallotCounts",
-        "GpUnitId": unit_id(unit.code),
+        "GpUnitId": unit_id(&unit.code),
         "Type": "total",
-        "BallotsCast": totals.total,
     });
-    if (both.part, both.whole) == (totals.invalid, totals.total) {
-        counts.as_object_mut()?.insert("BallotsRejected".to_owned(), totals.invalid.into());
-    }
+    let figures = [("BallotsCast", FigureKind::Total), ("BallotsRejected", FigureKind::Invalid)].into_iter();
+    let known = figures
+        .filter_map(|(name, kind)| Some((name.to_owned(), unit.count.figure(kind).complete()?.into())));
+    let mut known = known.peekable();
+    known.peek()?;
+    counts.as_object_mut()?.extend(known);
     Some(counts)
 }
 
 /// The region itself, then its direct children.
-fn units<'a>(page: &'a ResultsPage, shares: &BTreeMap<String, Shares>) -> Vec<Unit<'a>> {
-    let level = Level::ALL.into_iter().find(|level| level.name() == page.region.level);
-    let below = level.and_then(|level| Level::from_number(level.number() + 1));
+fn units(standing: &Standing) -> Vec<Unit<'_>> {
     let own = Unit {
-        code: &page.region.code,
-        name: &page.region.name,
-        kind: kind(level),
-        progress: Some(&page.progress),
-        totals: Some(&page.totals),
-        shares: shares.get(&page.region.code).copied(),
+        code: standing.region().code.clone(),
+        name: &standing.region().name,
+        kind: kind(standing.code().level()),
+        is_station: false,
+        count: standing.count(),
     };
-    let children = page.children.iter().map(|child| match child {
-        ResultChild::Region(line) => Unit {
-            code: &line.code,
-            name: &line.name,
-            kind: kind(below),
-            progress: Some(&line.progress),
-            totals: Some(&line.totals),
-            shares: shares.get(&line.code).copied(),
-        },
-        ResultChild::Station(line) => Unit {
-            code: &line.code,
-            name: &line.name,
-            kind: ("polling-place", None),
-            progress: None,
-            totals: line.totals.as_ref(),
-            shares: shares.get(&line.code).copied(),
-        },
+    let children = standing.children().iter().map(|child| {
+        let (kind, is_station) = match child.place {
+            Place::Region { code, .. } => (kind(code.level()), false),
+            Place::Station { .. } => (("polling-place", None), true),
+        };
+        Unit { code: child.place.code(), name: &child.name, kind, is_station, count: &child.count }
     });
     std::iter::once(own).chain(children).collect()
 }
 
-const fn kind(level: Option<Level>) -> (&'static str, Option<&'static str>) {
+const fn kind(level: Level) -> (&'static str, Option<&'static str>) {
     match level {
-        Some(Level::Nation) => ("country", None),
-        Some(Level::Province) => ("other", Some("province")),
-        Some(Level::Regency) => ("other", Some("regency")),
-        Some(Level::District) => ("other", Some("district")),
-        Some(Level::Village) => ("village", None),
-        None => ("other", Some("region")),
+        Level::Nation => ("country", None),
+        Level::Province => ("other", Some("province")),
+        Level::Regency => ("other", Some("regency")),
+        Level::District => ("other", Some("district")),
+        Level::Village => ("village", None),
     }
 }
 
 fn gp_units(units: &[Unit<'_>]) -> Value {
-    let below: Value = units.iter().skip(1).map(|unit| unit_id(unit.code)).collect();
+    let below: Value = units.iter().skip(1).map(|unit| unit_id(&unit.code)).collect();
     let mut written: Vec<Value> = units.iter().map(gp_unit).collect();
     if let Some(own) = written.first_mut().and_then(Value::as_object_mut) {
         own.insert("ComposingGpUnitIds".to_owned(), below);
@@ -295,7 +251,7 @@ fn gp_unit(unit: &Unit<'_>) -> Value {
     let (kind, other) = unit.kind;
     let mut written = json!({
         "@type": "ElectionResults.ReportingUnit",
-        "@id": unit_id(unit.code),
+        "@id": unit_id(&unit.code),
         "Name": text(unit.name),
         "Type": kind,
         "ExternalIdentifier": [{
@@ -309,15 +265,13 @@ fn gp_unit(unit: &Unit<'_>) -> Value {
     if let Some(other) = other {
         put("OtherType", other.into());
     }
-    let has_voters = unit.totals.is_some_and(|totals| totals.turnout > 0 || totals.registered > 0);
-    if let Some(Shares { turnout, .. }) = unit.shares.filter(|shares| shares.turnout.forms > 0 || !has_voters)
-    {
-        put("VotersParticipated", turnout.part.into());
-        put("VotersRegistered", turnout.whole.into());
+    if let Some(voters) = unit.count.voters() {
+        put("VotersParticipated", voters.part.into());
+        put("VotersRegistered", voters.whole.into());
     }
-    if let Some(progress) = unit.progress {
-        put("TotalSubUnits", progress.stations.into());
-        put("SubUnitsReported", progress.reported.into());
+    if !unit.is_station {
+        put("TotalSubUnits", unit.count.progress().stations().into());
+        put("SubUnitsReported", unit.count.progress().received().into());
     }
     written
 }

@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 
-use api_contract::dto::results::ResultsPage;
 use api_reads::ports::StateView;
-use tally::contest::Contest;
-use tally::region::RegionCode;
+use api_reads::standing::Standing;
 
 use super::columns::Columns;
 use super::order::{Format, Order};
@@ -15,19 +13,7 @@ use crate::export::sheet::{ExportError, failed};
 
 pub(super) struct Source {
     pub(super) view: Arc<dyn StateView>,
-    pub(super) contest: Arc<Contest>,
-    pub(super) page: ResultsPage,
-    pub(super) region: RegionCode,
-}
-
-/// The footnotes about disqualifications. The first one says that the file's figures ignore all disqualifications. It
-/// comes first because a PDF page shows only the first few footnotes.
-fn notes(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<String> {
-    let mut notes = crate::web::disqualifications(view, contest, region);
-    if !notes.is_empty() {
-        notes.insert(0, "Angka dalam berkas ini seperti di formulir, sebelum pembatalan.".to_owned());
-    }
-    notes
+    pub(super) standing: Standing,
 }
 
 pub(super) enum Chunks {
@@ -37,8 +23,7 @@ pub(super) enum Chunks {
 
 impl Chunks {
     pub(super) fn of(source: Source, order: Order) -> Result<Self, ExportError> {
-        let Source { view, contest, page, region } = source;
-        let notes = || notes(&*view, &contest, region);
+        let Source { view, standing } = source;
         let kind = match order.format {
             Format::Csv => writer::Kind::Csv(Columns::Programs),
             Format::PeopleCsv => writer::Kind::Csv(Columns::People),
@@ -46,16 +31,15 @@ impl Chunks {
             Format::Json => writer::Kind::Json,
             Format::Xlsx => writer::Kind::Xlsx(Columns::Programs),
             Format::PeopleXlsx => writer::Kind::Xlsx(Columns::People),
-            Format::Pdf => return pdf::bytes(&sheet::parts(&page, &contest, &notes())).map(Self::Whole),
+            Format::Pdf => return pdf::bytes(&sheet::parts(&standing)).map(Self::Whole),
             Format::Cdf => {
-                let shares = cdf::shares(&*view, &page, &contest, region)?;
-                let report = cdf::report(&page, &contest, &shares, &notes());
-                let report = serde_json::to_vec(&report).map_err(failed)?;
+                let report = serde_json::to_vec(&cdf::report(&standing)).map_err(failed)?;
                 return if order.packed { writer::packed(&report) } else { Ok(report) }.map(Self::Whole);
             }
         };
-        let villages = stations::Villages::below(view, contest, region)?;
-        let writer = writer::StationsWriter::new(villages, &page, kind, order.packed)?;
+        let villages =
+            stations::Villages::below(view, Arc::new(standing.contest().clone()), standing.code())?;
+        let writer = writer::StationsWriter::new(villages, &standing, kind, order.packed)?;
         Ok(Self::Stations(Box::new(writer)))
     }
 

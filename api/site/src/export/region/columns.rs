@@ -107,14 +107,15 @@ fn counts(contest: &Contest, form: Option<&Form>, row: &mut Vec<Value>) {
         [part(|people| people.male), part(|people| people.female), part(|people| people.total)]
     };
     let turnout = form.and_then(|form| form.turnout);
+    let with_total = |[male, female, _]: [Option<u32>; 3], total| [male, female, total];
     let parts = [
-        form.and_then(|form| form.registered),
-        turnout.map(|part| part.dpt),
-        turnout.map(|part| part.dptb),
-        turnout.map(|part| part.dpk),
-        turnout.map(|part| part.total),
+        with_total(people(form.and_then(|form| form.registered)), form.and_then(Form::voter_list)),
+        people(turnout.map(|part| part.dpt)),
+        people(turnout.map(|part| part.dptb)),
+        people(turnout.map(|part| part.dpk)),
+        with_total(people(turnout.map(|part| part.total)), form.and_then(Form::voted)),
     ];
-    row.extend(parts.into_iter().flat_map(people).map(Value::from));
+    row.extend(parts.into_iter().flatten().map(Value::from));
     let ballots = form.and_then(|form| form.ballots);
     let ballots = |part: fn(Ballots) -> u32| Value::from(ballots.map(part));
     row.extend([

@@ -10,6 +10,7 @@ use api_contract::dto::roles::DiskState;
 use api_contract::limits::WORKBOOK_STATIONS_MAX;
 use api_reads::elections;
 use api_reads::ports::{AttachmentError, ConfirmationTime, Content, Ports, ScratchFile};
+use api_reads::standing::Standing;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use sha2::{Digest as _, Sha256};
@@ -101,13 +102,13 @@ impl Content for ExportFile {
 fn source(ports: &Ports, order: Order) -> Result<Source, Failure> {
     let view = ports.queries.local().map_err(failed)?;
     let contest = elections::find(&*view, &order.contest).map_err(failed)?.ok_or(Failure::Missing)?;
-    let page = api_reads::results::read(&*view, &contest, order.region).map_err(failed)?;
-    let page = page.ok_or(Failure::Missing)?;
+    let standing = Standing::read(&*view, order.format.outlet(), &contest, order.region).map_err(failed)?;
+    let standing = standing.ok_or(Failure::Missing)?;
     let is_workbook = matches!(order.format, Format::Xlsx | Format::PeopleXlsx);
-    if is_workbook && page.progress.stations > WORKBOOK_STATIONS_MAX {
+    if is_workbook && standing.progress().stations() > WORKBOOK_STATIONS_MAX {
         return Err(Failure::TooManyStations);
     }
-    Ok(Source { view, contest, page, region: order.region })
+    Ok(Source { view, standing })
 }
 
 fn failed(what: impl std::fmt::Display) -> Failure {
@@ -146,7 +147,7 @@ pub async fn make(ports: Ports, order: Order, mut disk_usage: ExportDiskUsage) -
     }
     let mut content = ports.scratch.begin().await.map_err(|error| disk_failure(&error))?;
     let source = run_blocking(move || source(&ports, order)).await??;
-    let version = source.page.as_of.version;
+    let version = source.standing.version();
     let (index, confirmed) = (source.view.index(), source.view.confirmed());
     let mut chunks = run_blocking(move || Chunks::of(source, order)).await?.map_err(failed)?;
     let mut digest = Sha256::new();

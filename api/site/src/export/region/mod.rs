@@ -14,9 +14,7 @@ mod stations;
 mod writer;
 
 #[cfg(test)]
-mod share_tests;
-#[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 pub use generate::{ExportDiskUsage, ExportFile, Failure, make};
 pub use order::{Format, Order};

@@ -1,5 +1,6 @@
 //! The parameters of an export request: contest, region and file format.
 
+use api_reads::standing::Outlet;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 
@@ -52,6 +53,16 @@ impl Format {
 
     pub fn media_type(self) -> &'static str {
         Self::ALL.into_iter().find(|(format, ..)| *format == self).map_or("", |(.., media_type)| media_type)
+    }
+
+    pub const fn outlet(self) -> Outlet {
+        match self {
+            Self::Pdf => Outlet::Pdf,
+            Self::Cdf => Outlet::Cdf,
+            Self::Csv | Self::Xlsx | Self::PeopleCsv | Self::PeopleXlsx | Self::Register | Self::Json => {
+                Outlet::StationList
+            }
+        }
     }
 
     /// Whether the format benefits from gzip.

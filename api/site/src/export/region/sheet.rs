@@ -1,121 +1,122 @@
 //! Builds the printable tables (sheets) of a region's results, with a row for each child region or station.
 //!
-//! Every option has a column on one of the sheets, and a footnote gives the option's name. Every sheet has the totals.
+//! Every option has a column on one of the sheets, and a note gives the option's name. Every sheet has the totals, the
+//! progress and the notices.
 
-use api_contract::ballot::{Choice, ballot};
-use api_contract::dto::results::{ResultChild, ResultsPage, Totals};
-use api_contract::dto::text::grouped;
-use tally::contest::{Contest, ContestOption};
-use tally::region::Level;
+use api_contract::demo;
+use api_reads::notices::NoticeKind;
+use api_reads::standing::{BallotLine, Count, Figure, Standing};
+use tally::shares::FigureKind;
 
 use crate::export::sheet::{Column, Sheet, Value};
 use crate::web;
 
 /// Maximum options per sheet; more would be unreadable on A4.
 const OPTIONS_MAX: usize = 6;
-
-type BallotOption<'a> = Choice<'a, ContestOption>;
+/// Maximum options per sheet if figures need space for their bases.
+const OPTIONS_BESIDE_BASES_MAX: usize = 4;
+const FIGURES: [(FigureKind, &str); 3] = [
+    (FigureKind::Valid, "Suara sah"),
+    (FigureKind::Invalid, "Tidak sah"),
+    (FigureKind::Total, "Jumlah suara"),
+];
 
 /// Splits the results into sheets. Each sheet has a row for every child and a row of totals.
-pub(super) fn parts(page: &ResultsPage, contest: &Contest, notes: &[String]) -> Vec<Sheet> {
-    let choices = ballot(&contest.options);
+pub(super) fn parts(standing: &Standing) -> Vec<Sheet> {
+    let lines = standing.lines();
+    // If all of the region's forms give a figure, so do those of each child.
+    let has_bases = FIGURES.iter().any(|(kind, _)| standing.count().figure(*kind).is_partial());
     // Spread the options evenly over the sheets. A contest without options gets one sheet.
-    let sheets = choices.len().div_ceil(OPTIONS_MAX).max(1);
-    let mut parts: Vec<&[BallotOption<'_>]> = choices.chunks(choices.len().div_ceil(sheets).max(1)).collect();
+    let count = lines.len().div_ceil(if has_bases { OPTIONS_BESIDE_BASES_MAX } else { OPTIONS_MAX }).max(1);
+    let mut parts: Vec<&[BallotLine]> = lines.chunks(lines.len().div_ceil(count).max(1)).collect();
     if parts.is_empty() {
         parts.push(&[]);
     }
-    let all = parts.len();
-    let title = title(page, contest);
-    let titled = |(number, part): (usize, &[BallotOption<'_>])| {
+    let (all, title) = (parts.len(), title(standing));
+    let titled = |(number, part): (usize, &[BallotLine])| {
         let title = if all > 1 { format!("{title}, bagian {number} dari {all}") } else { title.clone() };
-        let mut sheet = Sheet { title, ..sheet(page, contest, part) };
-        sheet.notes.extend_from_slice(notes);
+        let mut sheet = Sheet { title, ..sheet(standing, part) };
+        sheet.notes.extend(has_bases.then(|| Figure::CELL_LEGEND.to_owned()));
+        if number == all {
+            sheet.endnotes = statement(standing);
+        }
         sheet
     };
     (1_usize..).zip(parts).map(titled).collect()
 }
 
-pub(super) fn title(page: &ResultsPage, contest: &Contest) -> String {
-    let rehearsal = if page.as_of.rehearsal { "LATIHAN: " } else { "" };
-    let demo = page.as_of.demo.as_ref().map(|notice| format!("{notice} ")).unwrap_or_default();
-    format!("{demo}{rehearsal}{} \u{2013} {}", contest.name, page.region.name)
+pub(super) fn title(standing: &Standing) -> String {
+    let has = |kind| standing.notices().has(kind);
+    let rehearsal = if has(NoticeKind::Rehearsal) { "LATIHAN: " } else { "" };
+    let demo = if has(NoticeKind::Demo) { format!("{} ", demo::NOTICE) } else { String::new() };
+    format!("{demo}{rehearsal}{} \u{2013} {}", standing.contest().name, standing.region().name)
 }
 
-/// The line that cites the data source, with the time and version of the results.
-pub(super) fn source_line(page: &ResultsPage) -> String {
-    let time = page.as_of.at.as_deref().map_or_else(
+/// The line that cites the data source, with the time and version of the results, the progress and the notices.
+pub(super) fn source_line(standing: &Standing) -> String {
+    let time = standing.as_of().at.map_or_else(
         || "belum ada formulir".to_owned(),
-        |at| format!("data per {}", web::when(at, &page.region.code)),
+        |at| format!("data per {}", web::when(&at, &standing.region().code)),
     );
+    let (version, index, progress) = (standing.version(), standing.index(), standing.progress().counts());
     format!(
-        "Sumber: formulir C.Hasil TPS, Rakit; {time}, versi {}, indeks {}. Hasil sementara, bukan hasil resmi.",
-        page.as_of.version, page.as_of.index
+        "Sumber: formulir C.Hasil TPS, Rakit; {time}, versi {version}, indeks {index}. {progress}. {}",
+        notices(standing)
     )
 }
 
-fn sheet(page: &ResultsPage, contest: &Contest, choices: &[BallotOption<'_>]) -> Sheet {
-    let level = Level::ALL.into_iter().find(|level| level.name() == page.region.level);
-    let column = |name: String, numeric| Column { name, numeric };
-    let mut columns = vec![column(web::children_words(level.unwrap_or(Level::Nation)).to_owned(), false)];
-    columns.extend(choices.iter().map(|choice| column(format!("No. {}", choice.number()), true)));
-    for name in ["Suara sah", "Tidak sah", "Jumlah suara", "TPS masuk", "Dari"] {
-        columns.push(column(name.to_owned(), true));
-    }
-    let children = page.children.iter().map(|child| match child {
-        ResultChild::Region(line) => {
-            let progress = &line.progress;
-            row(choices, &page.label(line), Some(&line.totals), progress.reported, progress.stations)
-        }
-        ResultChild::Station(line) => {
-            row(choices, &line.label(), line.totals.as_ref(), u64::from(line.revision > 0), 1)
-        }
-    });
-    let all = row(choices, "Jumlah", Some(&page.totals), page.progress.reported, page.progress.stations);
-    let rows = children.chain([all]).collect();
-    let counted = page.totals.counted();
-    let note = |choice: &BallotOption<'_>| match counted.sum() {
-        0 => choice.line_with_party(),
-        whole => {
-            let share = web::percent(counted.at(choice.position), whole);
-            format!("{}: {share}", choice.line_with_party())
-        }
-    };
-    let partial = (page.progress.partial > 0).then(|| {
-        let forms = grouped(page.progress.partial);
-        format!("{forms} formulir belum lengkap; bagian yang tidak diketahui tidak ikut dijumlahkan.")
-    });
-    Sheet {
-        notes: choices.iter().map(note).chain(partial).collect(),
-        source: source_line(page),
-        file: format!("{}-{}", contest.id, page.region.code),
-        columns,
-        rows,
-        ..Sheet::default()
+/// All notices in one line, for a file whose votes are those on the forms.
+pub(super) fn notices(standing: &Standing) -> String {
+    let brief = standing.notices().brief();
+    if standing.notices().has(NoticeKind::Disqualified) {
+        format!("{brief} Perolehan suara dalam tabel seperti di formulir, sebelum pembatalan.")
+    } else {
+        brief.to_owned()
     }
 }
 
-fn row(
-    choices: &[BallotOption<'_>],
-    name: &str,
-    totals: Option<&Totals>,
-    reported: u64,
-    stations: u64,
-) -> Vec<Value> {
-    let votes = |choice: &BallotOption<'_>| totals?.votes.0.get(choice.position).map(|(_, votes)| *votes);
-    // If the options have votes but `valid` and `total` are both 0, the forms omitted those two figures. Show them as
-    // unknown.
-    let summed = totals.filter(|totals| {
-        totals.total > 0 || totals.valid > 0 || totals.votes.0.iter().all(|(_, votes)| *votes == 0)
-    });
-    let mut row = vec![Value::from(name)];
-    row.extend(choices.iter().map(|choice| Value::from(votes(choice))));
-    row.extend([
-        Value::from(summed.map(|totals| totals.valid)),
-        Value::from(summed.map(|totals| totals.invalid)),
-        Value::from(summed.map(|totals| totals.total)),
-        Value::Count(reported),
-        Value::Count(stations),
-    ]);
-    row
+/// The standing in sentences: the leader, the rule, the figures, and the full text of each amendment's notice.
+pub(super) fn statement(standing: &Standing) -> Vec<String> {
+    let mut sentences = Vec::from_iter(standing.headline().map(|headline| headline.to_string()));
+    sentences.extend(standing.rule_sentences());
+    sentences.extend(standing.count().figures().iter().map(|figure| format!("{}: {figure}.", figure.name())));
+    let amendments = standing.notices().all().iter().filter(|notice| notice.kind.is_amendment());
+    sentences.extend(amendments.map(|notice| notice.text.clone()));
+    sentences
+}
+
+fn sheet(standing: &Standing, lines: &[BallotLine]) -> Sheet {
+    let has_held = standing.progress().held() > 0;
+    let column = |name: &str, numeric| Column { name: name.to_owned(), numeric };
+    let mut columns = vec![column(web::children_words(standing.code().level()), false)];
+    columns.extend(lines.iter().map(|line| column(&format!("No. {}", line.number), true)));
+    columns.extend(FIGURES.map(|(_, name)| column(name, true)));
+    columns.extend([column("TPS masuk", true), column("Dari", true)]);
+    columns.extend(has_held.then(|| column("Ditahan", true)));
+    let row = |name: String, count: &Count| {
+        let mut row = vec![Value::Text(name)];
+        row.extend(
+            lines.iter().map(|line| Value::from(count.on_forms().map(|votes| votes.at(line.position)))),
+        );
+        row.extend(FIGURES.map(|(kind, _)| Value::Text(count.figure(kind).cell())));
+        row.extend([count.progress().counted(), count.progress().stations()].map(Value::Count));
+        row.extend(has_held.then(|| Value::Count(count.progress().held())));
+        row
+    };
+    let children = standing.children().iter().map(|child| row(standing.label(child), &child.count));
+    let note = |line: &BallotLine| {
+        let party = line.option.party.as_ref().filter(|_| !line.option.is_party());
+        let party = party.map(|party| format!(" ({party})")).unwrap_or_default();
+        let share = standing.count().option(line.position).share();
+        let share = share.map(|share| format!(": {}", share.text())).unwrap_or_default();
+        format!("{}. {}{party}{share}", line.number, line.option.name)
+    };
+    Sheet {
+        notes: lines.iter().map(note).collect(),
+        source: source_line(standing),
+        file: format!("{}-{}", standing.contest().id, standing.code()),
+        columns,
+        rows: children.chain([row("Jumlah".to_owned(), standing.count())]).collect(),
+        ..Sheet::default()
+    }
 }

@@ -3,18 +3,19 @@
 use std::io::Read as _;
 use std::sync::Arc;
 
-use api_contract::dto::form::Votes;
-use api_contract::dto::results::ResultChild;
 use api_contract::dto::text::grouped;
-use api_reads::fixture::{Country, form, ppwp, station};
-use api_reads::ports::Queries as _;
+use api_reads::fixture::{Country, ModelView, form, ppwp, station};
+use api_reads::ports::{Queries as _, StateView};
+use api_reads::standing::Standing;
 use serde_json::Value;
+use tally::aggregate::{Aggregate, Totals};
 use tally::contest::{Contest, ContestOption};
 use tally::region::RegionCode;
+use tally::row::{Row, RowKey};
+use tally::sample::{self, World};
 
 use super::chunks::{Chunks, Source};
-use super::{Format, Order, sheet};
-use crate::export::pdf;
+use super::{Format, Order};
 use crate::export::tests::pdf_text;
 
 fn country() -> Arc<Country> {
@@ -24,17 +25,17 @@ fn country() -> Arc<Country> {
     country
 }
 
-fn source(country: &Country, region: RegionCode) -> Source {
-    let view = country.local().unwrap();
-    let contest = view.contest(&ppwp()).unwrap().unwrap();
-    let page = api_reads::results::read(&*view, &contest, region).unwrap().unwrap();
-    Source { view, contest, page, region }
+fn file(country: &Country, region: &str, format: Format, packed: bool) -> Vec<u8> {
+    export(
+        country.local().unwrap(),
+        Order { contest: ppwp(), region: sample::region(region), format, packed },
+    )
 }
 
-pub(super) fn file(country: &Country, region: &str, format: Format, packed: bool) -> Vec<u8> {
-    let region = RegionCode::parse(region).unwrap();
-    let order = Order { contest: ppwp(), region, format, packed };
-    let mut chunks = Chunks::of(source(country, region), order).unwrap();
+pub(crate) fn export(view: Arc<dyn StateView>, order: Order) -> Vec<u8> {
+    let contest = api_reads::elections::find(&*view, &order.contest).unwrap().unwrap();
+    let standing = Standing::read(&*view, order.format.outlet(), &contest, order.region).unwrap().unwrap();
+    let mut chunks = Chunks::of(Source { view, standing }, order).unwrap();
     let mut bytes = Vec::new();
     loop {
         let (chunk, last) = chunks.next().unwrap();
@@ -79,9 +80,8 @@ fn station_rows_in_csv_add_up_to_the_region_totals() {
     let rows: Vec<csv::StringRecord> = reader.records().map(Result::unwrap).collect();
     assert_eq!(rows.len(), 12 * 2 * 3);
     let sum = |column: usize| rows.iter().filter_map(|row| row[column].parse::<u64>().ok()).sum::<u64>();
-    let page = source(&country, RegionCode::NATION).page;
-    assert_eq!(page.totals.votes.of("100025"), Some(sum(votes)));
-    assert_eq!(page.totals.total, sum(total));
+    let totals = country.local().unwrap().aggregate(&ppwp(), RegionCode::NATION).unwrap().unwrap().totals;
+    assert_eq!((totals.votes[1], totals.total), (sum(votes), sum(total)));
     assert!(sum(male) > 0);
     let absent = rows.iter().find(|row| &row[6] == "absent").unwrap();
     assert_eq!((&absent[7], &absent[votes], &absent[total]), ("0", "", ""), "unknown is empty, not zero");
@@ -91,7 +91,9 @@ fn station_rows_in_csv_add_up_to_the_region_totals() {
 #[test]
 fn all_table_formats_contain_the_same_numbers() {
     let country = country();
-    let shape = api_contract::loading::boxes::shape(&source(&country, RegionCode::NATION).contest.options);
+    let shape = api_contract::loading::boxes::shape(
+        &country.local().unwrap().contest(&ppwp()).unwrap().unwrap().options,
+    );
     let read = |format| -> Vec<(String, Vec<Option<u32>>)> {
         let input =
             table::Input::of_bytes(file(&country, "0", format, false), 1 << 20).unwrap().into_rows().unwrap();
@@ -167,8 +169,6 @@ fn region_is_exported_as_xlsx_and_as_readable_pdf() {
 fn pdf_has_every_option_of_a_long_ballot() {
     const PARTIES: u32 = 9;
     const CANDIDATES: u32 = 3;
-    let Source { contest, mut page, .. } = source(&country(), RegionCode::NATION);
-    let mut contest = Contest::clone(&contest);
     let option = |id: String, name: String, order, party: &String| ContestOption {
         id,
         name,
@@ -178,7 +178,7 @@ fn pdf_has_every_option_of_a_long_ballot() {
     };
     // As in real master data, each party has one option for itself, followed by its candidates. Candidate numbers start
     // at 1 in each party.
-    contest.options = (1..=PARTIES)
+    let options = (1..=PARTIES)
         .flat_map(|party| {
             let name = format!("Partai {party}");
             let own = option(party.to_string(), name.clone(), party, &name);
@@ -187,15 +187,17 @@ fn pdf_has_every_option_of_a_long_ballot() {
             std::iter::once(own).chain((1..=CANDIDATES).map(candidate))
         })
         .collect();
+    let contest = Contest { options, ..sample::contest() };
+    let mut world = World::founded(&sample::Country { contest, ..sample::Country::default() });
     let options = u64::from(PARTIES * (CANDIDATES + 1));
-    let votes = |first: u64| Votes::named(&contest, (0..options).map(|place| first + place));
-    page.totals.votes = votes(96_214_000);
-    for child in &mut page.children {
-        if let ResultChild::Region(line) = child {
-            line.totals.votes = votes(12_345_000);
-        }
+    for (region, first) in [("0", 96_214_000), ("11", 12_345_000)] {
+        let totals = Totals { votes: (first..first + options).collect(), ..Totals::default() };
+        let sums = Row::Aggregate(Aggregate { totals, ..Aggregate::default() });
+        world.model.put(RowKey::Aggregate(ppwp(), sample::region(region)), sums);
     }
-    let (pages, text) = pdf_text(&pdf::bytes(&sheet::parts(&page, &contest, &[])).unwrap());
+    let view = Arc::new(ModelView::new(world.model.rows().clone(), world.index, 0, ""));
+    let order = Order { contest: ppwp(), region: RegionCode::NATION, format: Format::Pdf, packed: false };
+    let (pages, text) = pdf_text(&export(view, order));
     assert_eq!(pages, 6, "36 options, 6 on a sheet");
     for place in 0..options {
         for count in [96_214_000 + place, 12_345_000 + place] {
@@ -207,7 +209,7 @@ fn pdf_has_every_option_of_a_long_ballot() {
     {
         assert!(text.contains(words), "{words}: {text}");
     }
-    assert_eq!(text.matches("Jumlah suara").count(), pages, "sums are on every sheet: {text}");
+    assert_eq!(text.matches("Tidak sah").count(), pages, "sums are on every sheet: {text}");
 }
 
 #[test]

@@ -5,9 +5,10 @@
 use std::io::Write as _;
 
 use api_contract::dto::form::Form;
-use api_contract::dto::results::ResultsPage;
 use api_http::packing;
+use api_reads::notices::NoticeKind;
 use api_reads::ports::ReadError;
+use api_reads::standing::Standing;
 use csv::{Terminator, WriterBuilder};
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -42,8 +43,9 @@ pub(super) struct StationsWriter {
     begun: bool,
     /// Whether each row is marked as rehearsal data. Once the rehearsal has ended, an import refuses such rows.
     rehearsal: bool,
-    /// The demo notice. It is repeated in the last column of each row, because a CSV file has no title.
-    demo: Option<Value>,
+    /// The heading and the text of each column that holds notices. Each row repeats them, because a CSV file has no
+    /// title.
+    notices: Vec<(Value, Value)>,
     packed: Option<GzEncoder<Vec<u8>>>,
 }
 
@@ -67,27 +69,32 @@ impl StationsWriter {
     /// Starts a file that lists the stations of `villages`. The file is gzipped if `packed` is true.
     pub(super) fn new(
         villages: Villages,
-        page: &ResultsPage,
+        standing: &Standing,
         kind: Kind,
         packed: bool,
     ) -> Result<Self, ExportError> {
         let body = match kind {
             Kind::Csv(columns) => Body::Csv(columns),
             Kind::Json => {
-                let head = json!({ "contest": page.contest, "region": page.region, "as_of": page.as_of });
+                let head = json!({
+                    "contest": standing.contest().id.as_str(),
+                    "region": standing.region(),
+                    "as_of": standing.as_of(),
+                    "progress": standing.wire_progress(),
+                });
                 Body::Json { head: serde_json::to_string(&head).map_err(failed)?, first: true }
             }
             Kind::Xlsx(Columns::People) => {
                 let mut workbook = Workbook::begin(3, &columns::widths(villages.contest()))?;
-                workbook.row(&[Value::Text(sheet::title(page, villages.contest()))], Style::Bold)?;
-                workbook.row(&[Value::Text(sheet::source_line(page))], Style::Plain)?;
+                workbook.row(&[Value::Text(sheet::title(standing))], Style::Bold)?;
+                workbook.row(&[Value::Text(sheet::source_line(standing))], Style::Plain)?;
                 Body::Xlsx(Columns::People, Box::new(workbook))
             }
             Kind::Xlsx(columns) => Body::Xlsx(columns, Box::new(Workbook::begin(1, &[])?)),
         };
         let packed = packed.then(|| GzEncoder::new(Vec::new(), Compression::new(packing::QUICK_EFFORT)));
-        let (rehearsal, demo) = (page.as_of.rehearsal, page.as_of.demo.clone().map(Value::Text));
-        Ok(Self { villages, body, begun: false, rehearsal, demo, packed })
+        let rehearsal = standing.notices().has(NoticeKind::Rehearsal);
+        Ok(Self { villages, body, begun: false, rehearsal, notices: notice_columns(standing, kind), packed })
     }
 
     /// The next chunk, and whether it is the last.
@@ -116,9 +123,9 @@ impl StationsWriter {
 
     fn begin(&mut self, out: &mut Vec<u8>) -> Result<(), ExportError> {
         let contest = self.villages.contest();
-        let demo = self.demo.as_ref().map(|_| Value::from("demo"));
+        let notices = self.notices.iter().map(|(heading, _)| heading.clone());
         let headings =
-            |columns: Columns| columns.headings(contest).into_iter().chain(demo).collect::<Vec<_>>();
+            |columns: Columns| columns.headings(contest).into_iter().chain(notices).collect::<Vec<_>>();
         match &mut self.body {
             Body::Csv(columns) => {
                 if *columns == Columns::People {
@@ -144,7 +151,7 @@ impl StationsWriter {
         let kind = |station: &Station| rehearsal.or_else(|| village.kinds.get(&station.code).copied());
         let row = |columns: Columns, station: &Station, tally: Option<&Tally>| {
             let mut row = columns.row(contest, &village.names, station, tally, kind(station));
-            row.extend(self.demo.clone());
+            row.extend(self.notices.iter().map(|(_, text)| text.clone()));
             row
         };
         let rows = village.stations.iter().map(|(station, tally)| (station, tally.as_ref()));
@@ -188,6 +195,21 @@ impl StationsWriter {
         }
         Ok(())
     }
+}
+
+/// The columns for the notices that a file shows in no other place.
+fn notice_columns(standing: &Standing, kind: Kind) -> Vec<(Value, Value)> {
+    let heading = match kind {
+        Kind::Csv(Columns::People) => Some("Catatan"),
+        // Programs may rely on the last columns, so this one appears only if an amendment affects the rows.
+        Kind::Csv(Columns::Programs) | Kind::Xlsx(Columns::Programs) => {
+            standing.notices().has_amendment().then_some("notices")
+        }
+        // The register holds no results. The other files have the notices in their heads.
+        Kind::Csv(Columns::Register) | Kind::Xlsx(Columns::Register | Columns::People) | Kind::Json => None,
+    };
+    let demo = standing.as_of().demo.map(|notice| ("demo".into(), notice.into()));
+    demo.into_iter().chain(heading.map(|heading| (heading.into(), sheet::notices(standing).into()))).collect()
 }
 
 /// A CSV writer that appends to `out`. Excel with Indonesian settings expects semicolons.

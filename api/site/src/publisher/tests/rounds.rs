@@ -187,3 +187,30 @@ async fn full_cache_evicts_the_least_recently_read_pages() {
     assert!(pages.contains_key("/ppwp/73") && pages.contains_key("/ppwp/12"), "what is to stay leaves last");
     assert!(pages.len() < snapshot.pages.len());
 }
+
+/// A rebuild of the party totals marks all pages, but keeps the log index.
+#[tokio::test]
+async fn marking_all_pages_renders_an_election_again_at_the_same_index() {
+    use tally::command::{Command, Principal};
+    use tally::sample;
+
+    let fixture = fixture();
+    for province in ["11", "12"] {
+        let contest = tally::contest::Contest {
+            id: tally::ids::ContestId::parse(&format!("pdpd-{province}")).unwrap(),
+            kind: "pdpd".to_owned(),
+            regions: vec![sample::region(province)],
+            ..sample::contest()
+        };
+        fixture.country.accept(Principal::Operator, Command::DefineContest(contest));
+    }
+    let rendered = || {
+        fixture.publisher.round().unwrap();
+        ["/pdpd/0", "/ppwp/0"].map(|path| Arc::clone(&fixture.publisher.snapshot.load().pages[path]))
+    };
+    rendered();
+    let before = rendered();
+    fixture.country.mark_dirty();
+    let after = rendered();
+    assert!(!Arc::ptr_eq(&before[0], &after[0]) && Arc::ptr_eq(&before[1], &after[1]));
+}

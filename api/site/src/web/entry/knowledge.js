@@ -109,9 +109,9 @@ export async function station(code) {
 /** Prefetches the data for filling in these forms offline. */
 export async function prepare(tasks, reads) {
   for (const id of new Set(tasks.map((task) => task.contest))) await contest(id);
-  for (const { contest: id, code, state, revision } of tasks) {
+  for (const { contest: id, code, revision } of tasks) {
     if (!(await keptOf(`/stations/${code}`))) await settledOf(`/stations/${code}`);
-    const known = reads && state !== "absent" ? await numbersKept(id, code) : null;
-    if (reads && state !== "absent" && known?.value.revision !== revision) await numbersLatest(id, code);
+    const known = reads ? await numbersKept(id, code) : null;
+    if (reads && (known?.value.revision ?? 0) !== revision) await numbersLatest(id, code);
   }
 }

@@ -113,8 +113,8 @@ fn version() -> String {
     embedded::version(fixed.into_iter().chain(SOURCES.iter().map(|source| (source.name, source.bytes))))
 }
 
-/// The bytes to serve for a file. Comment lines and indentation are removed from scripts, which saves a seventh of the
-/// download. Line numbers do not change. The third-party library is served unchanged, so that it keeps its licence.
+/// The bytes to serve for a file. Comment lines, empty lines and indentation are removed from scripts, which saves a
+/// seventh of the download. The third-party library is served unchanged, so that it keeps its licence.
 fn body(source: &Source) -> Bytes {
     let is_own_script = source.media_type == SCRIPT && source.name != "lean-qr.mjs";
     let script = str::from_utf8(source.bytes).ok().filter(|_| is_own_script);
@@ -133,7 +133,8 @@ fn without_comment_lines(script: &str) -> String {
         in_block = is_block_line && line != "*/";
         is_block_line || line.starts_with("//") || after_block.is_some_and(|(_, code)| code.is_empty())
     };
-    script.lines().map(str::trim).flat_map(|line| [if is_comment(line) { "" } else { line }, "\n"]).collect()
+    let code = script.lines().map(str::trim).filter(|line| !is_comment(line) && !line.is_empty());
+    code.flat_map(|line| [line, "\n"]).collect()
 }
 
 /// Whether this file is loaded on the first visit. The other files load later: home screen icons on installation,

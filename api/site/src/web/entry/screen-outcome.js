@@ -19,21 +19,28 @@ import { grouped } from "./words.js";
 /** Shows the differences from a newer revision, and offers to correct it. */
 async function conflict(work, contest, item) {
   const latest = await numbersLatest(work.contest, work.station);
+  const rebase = async () => {
+    const draft = await draftOf(work);
+    if (!draft || !(await takeBack(item.id))) return;
+    // After an undo, the write is the same as the refused one. It needs a new key, or the server replays the refusal.
+    await save({ ...draft, attempt: (draft.attempt ?? 0) + 1, reason: draft.reason || reasonFor(latest.value.form), base: { revision: latest.value.revision, form: latest.value.form } });
+    // Open the form, because a correction needs a reason.
+    location.hash = `#/isi/${work.contest}/${work.station}`;
+  };
+  // The import that wrote that revision was undone.
+  if (latest?.fresh && latest.value.state === "absent") return h("div", {}, h("p", {}, "Revisi itu sudah dibatalkan. TPS ini belum punya formulir."), h("div", { class: "actions" }, button("Jadikan laporan pertama", rebase, { class: "main" })));
   if (!latest?.fresh || !latest.value.form) return h("p", {}, "Revisi itu belum bisa dimuat; perlu sinyal.");
   const [theirs, ours] = [valuesOf(latest.value.form, contest), valuesOf(item.content.form, contest)];
   const different = boxesOf(contest).filter((box) => box.pointer in theirs && numberAt(theirs, box.pointer) !== numberAt(ours, box.pointer));
   // This phone may still have the numbers of the annulled vote.
   const repeated = !item.content.count_kind && COUNT_KINDS[latest.value.count_kind];
   const completes = !repeated && partial(latest.value.form);
+  // An undo of the import would leave the station without this officer's numbers.
+  const last = latest.value.history.at(-1);
+  const imported = !repeated && different.length === 0 && Boolean(last?.import) && !last.undone;
   const rows = different.map((box) => h("tr", {}, h("th", { scope: "row" }, box.name), h("td", {}, grouped(numberAt(theirs, box.pointer) ?? 0)), h("td", {}, grouped(numberAt(ours, box.pointer) ?? 0))));
-  const upon = button(`Jadikan koreksi atas revisi ${grouped(latest.value.revision)}`, async () => {
-    const draft = await draftOf(work);
-    if (!draft || !(await takeBack(item.id))) return;
-    await save({ ...draft, reason: draft.reason || reasonFor(latest.value.form), base: { revision: latest.value.revision, form: latest.value.form } });
-    // Open the form, because a correction needs a reason.
-    location.hash = `#/isi/${work.contest}/${work.station}`;
-  }, { class: !repeated && (completes || different.length > 0) && "main" });
-  const drop = !completes && button("Pakai revisi yang sudah ada", async () => {
+  const upon = button(`Jadikan koreksi atas revisi ${grouped(latest.value.revision)}`, rebase, { class: !repeated && (completes || imported || different.length > 0) && "main" });
+  const drop = !completes && !imported && button("Pakai revisi yang sudah ada", async () => {
     const draft = await draftOf(work);
     if (!(await takeBack(item.id))) return;
     if (draft) await discard(draft);
@@ -41,7 +48,7 @@ async function conflict(work, contest, item) {
   }, { class: (repeated || different.length === 0) && "main" });
   return h("div", {}, repeated ? notice("warn", repeated, h("p", {}, "Revisi itu berasal dari formulir yang baru. Jangan kirim angka dari formulir lama sebagai koreksi.")) : null, h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Perbandingan revisi" }, h("table", {}, h("caption", {}, different.length === 0 ? "Semua angka sama" : "Angka yang berbeda"),
     h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Isian"), h("th", { scope: "col" }, `Revisi ${grouped(latest.value.revision)}`), h("th", { scope: "col" }, "Isian Anda"))), h("tbody", {}, rows))),
-    completes ? h("p", {}, "Revisi itu baru terisi sebagian. Kirim isian Anda sebagai koreksi untuk melengkapinya.") : different.length === 0 && h("p", {}, "Foto atau alasan Anda belum tercatat di revisi itu. Kirim sebagai koreksi kalau perlu ikut tercatat."), h("div", { class: "actions" }, upon, drop));
+    completes ? h("p", {}, "Revisi itu baru terisi sebagian. Kirim isian Anda sebagai koreksi untuk melengkapinya.") : imported ? h("p", {}, "Revisi itu berasal dari impor dan masih bisa dibatalkan. Kirim isian Anda sebagai koreksi supaya tetap tercatat.") : different.length === 0 && h("p", {}, "Foto atau alasan Anda belum tercatat di revisi itu. Kirim sebagai koreksi kalau perlu ikut tercatat."), h("div", { class: "actions" }, upon, drop));
 }
 
 async function waitingCard(work, contest, item, signedIn) {

@@ -198,9 +198,10 @@ export function formOf(values, contest) {
 /** Converts the API's form to box values. Parts that are null leave their boxes empty. */
 export function valuesOf(form, contest) {
   const values = {};
+  const lone = { "/registered/total": form?.registered_total, "/turnout/total/total": form?.turnout_total };
   for (const { pointer } of boxesOf(contest)) {
     const keys = pointer.split("/").slice(1).map((key) => key.replaceAll("~1", "/").replaceAll("~0", "~"));
-    const number = keys.reduce((part, key) => part?.[key], form);
+    const number = keys.reduce((part, key) => part?.[key], form) ?? lone[pointer];
     if (Number.isInteger(number)) values[pointer] = String(number);
   }
   return values;

@@ -101,9 +101,9 @@ fn request_gets_gzip_instead_of_waiting_for_brotli() {
 }
 
 #[test]
-fn comment_stripping_keeps_code_and_line_numbers() {
-    assert_eq!(without_comment_lines("// a\n  /** b */\nc();\n"), "\n\nc();\n");
-    assert_eq!(without_comment_lines("/**\n * a\n */\n  b();\n"), "\n\n\nb();\n");
+fn comment_stripping_keeps_only_code() {
+    assert_eq!(without_comment_lines("// a\n  /** b */\n\nc();\n"), "c();\n");
+    assert_eq!(without_comment_lines("/**\n * a\n */\n  b();\n"), "b();\n");
     for kept in ["/* a */ b(); /* c */\n", "a('//b');\n", "a(`\n// b\n`);\n"] {
         assert_eq!(without_comment_lines(kept), kept);
     }

@@ -15,7 +15,8 @@ export function ownEntry(write, end, { history, attachments }) {
   // Later entries of the same revision are steps, not forms.
   const made = (revision) => history.find((entry) => entry.revision === revision);
   const candidates = [made(write.base_revision + 1), end.own ? made(end.revision) : undefined];
-  return candidates.find((entry) => entry?.digest === write.digest && (reason === null || entry.reason === reason));
+  // What an import wrote can be undone, so it is never this write.
+  return candidates.find((entry) => entry?.digest === write.digest && !entry.import && (reason === null || entry.reason === reason));
 }
 
 /** Whether the server refused an unknown photo. The photos and the form are then sent again. */

@@ -45,12 +45,13 @@ function choices({ choices: all, contest, election }) {
   return all.length > 0 && h("div", { class: "chips", role: "group", "aria-label": "Pemilihan" }, all.map(one));
 }
 
-function votes({ rows, sums }) {
+function votes({ rows, sums, rule = [] }) {
   const row = (one) => h("li", {},
     h("span", { class: "number" }, h("span", { class: "unseen" }, "Nomor urut "), one.number),
     h("span", { class: "who" }, one.shortName, one.shortName !== one.name && h("small", { class: "full" }, one.name), one.party && h("small", {}, one.party), one.note && h("small", {}, one.note)),
     h("span", { class: "got" }, h("strong", {}, one.share.text), h("small", {}, `${one.votes} suara`)), bar(one.share.length, one));
-  return [rows.length === 0 && h("p", {}, "Calon berbeda di tiap daerah pemilihan. Pilih wilayah untuk melihat suaranya."), h("ol", { class: "options" }, rows.map(row)), h("dl", { class: "sums" }, sums.map(([name, count]) => h("div", {}, h("dt", {}, name), h("dd", {}, count))))];
+  return [rows.length === 0 && h("p", {}, "Calon berbeda di tiap daerah pemilihan. Pilih wilayah untuk melihat suaranya."), h("ol", { class: "options" }, rows.map(row)), rule.length > 0 && h("p", { class: "note" }, rule.join(" ")),
+    h("dl", { class: "sums" }, sums.map(([name, count, basis]) => h("div", {}, h("dt", {}, name), h("dd", {}, count, basis && h("small", { class: "basis" }, ` ${basis}`)))))];
 }
 
 function counted({ counted: { share, text }, marks }) {
@@ -61,12 +62,13 @@ function counted({ counted: { share, text }, marks }) {
 function child({ code, name, state, flags, counted: below }) {
   const lines = state
     ? h("span", { class: "marked" }, h("span", { class: `mark ${state}` }, stateWords(state)), flags > 0 && h("span", { class: "mark flagged" }, `${flags} tanda`))
-    : [bar(below.share.length), h("span", { class: "in" }, h("b", {}, below.share.text), h("span", { class: below.whole && "whole" }, `${below.text} TPS${below.whole ? " \u2713" : ""}`))];
+    : [bar(below.share.length), h("span", { class: "in" }, h("b", {}, below.share.text), h("span", { class: below.whole && "whole" }, `${below.text} TPS${below.whole ? " \u2713" : ""}`)), below.held && h("span", { class: "marked" }, h("span", { class: "mark held" }, below.held))];
   return h("li", {}, h("button", { type: "button", class: "tile", "data-screen": state ? "station" : "region", "data-code": code, "data-name": name }, h("span", { class: "tile-name" }, name), lines));
 }
 
-function notice() {
-  return h("p", { class: "banner" }, h("strong", {}, NOTICE), h("span", { class: "full" }, ". Hasil resmi ditetapkan melalui rekapitulasi berjenjang."));
+function notice({ notices }) {
+  return [h("p", { class: "banner" }, h("strong", {}, NOTICE), h("span", { class: "full" }, ". Hasil resmi ditetapkan melalui rekapitulasi berjenjang.")),
+    notices.map((text) => h("p", { class: "banner late" }, h("strong", {}, text)))];
 }
 
 /** The header of a sheet: breadcrumbs, name, contest and time. */
@@ -91,7 +93,7 @@ export const home = {
     return [h("h1", { tabindex: "-1", class: "unseen" }, "Hitung suara"), h("div", { class: "bigs" }, tiles),
       h("section", { class: "card summary", "aria-labelledby": "ringkas" },
         h("h2", { id: "ringkas" }, sheet && h("small", {}, `${sheet.contestName} \u00b7 ${sheet.level}`), sheet?.name ?? "Hasil wilayah ini"),
-        sheet ? [asOf(sheet), choices(sheet), notice(), counted(sheet), votes(sheet), open()] : trouble(found, true))];
+        sheet ? [asOf(sheet), choices(sheet), notice(sheet), counted(sheet), votes(sheet), open()] : trouble(found, true))];
   },
 };
 
@@ -102,7 +104,7 @@ export const region = {
     const { sheet } = found ?? {};
     if (!sheet) return [head(place), trouble(found)];
     const below = levelBelow(sheet.code);
-    return [head(place, sheet), asOf(sheet), choices(sheet), notice(),
+    return [head(place, sheet), asOf(sheet), choices(sheet), notice(sheet),
       h("section", { class: "card", "aria-labelledby": "suara" }, h("h2", { id: "suara" }, "Perolehan suara"), counted(sheet), votes(sheet),
         found.constituency && h("button", { type: "button", class: "button", "data-screen": "region", "data-code": sheet.code, "data-name": sheet.name, "data-contest": found.constituency, "data-exact": "true" }, "Lihat suara calon")),
       h("section", { "aria-labelledby": "bawah" }, h("h2", { id: "bawah" }, sheet.children.length > 0 ? `Pilih ${below}` : `Belum ada ${below} yang terdaftar di sini`),
@@ -117,7 +119,7 @@ export const station = {
     const { sheet } = found ?? {};
     if (!sheet) return [head(place), trouble(found)];
     const flag = ({ severity, message }) => h("li", { class: severity === "hold" && severity }, h("strong", {}, severityWords(severity)), message);
-    return [head(place, sheet), asOf(sheet), choices(sheet), notice(),
+    return [head(place, sheet), asOf(sheet), choices(sheet), notice(sheet),
       h("section", { class: "card", "aria-label": "Status formulir" },
         h("p", { class: `state ${sheet.state}` }, h("strong", {}, stateWords(sheet.state)), stateMeaning(sheet.state)),
         sheet.marks.map((mark) => h("p", { class: `mark ${mark.kind}` }, mark.text)),

@@ -2,7 +2,7 @@
 // Invariant: rows are in ballot order. Shares are of the sum of votes, not of the valid votes,
 // which older feeds lack.
 
-import { grouped, level, moment, part, progress } from "./kiosk-text.js";
+import { grouped, level, moment, NOTHING, part, progress } from "./kiosk-text.js";
 
 /** For a node of release 0.3.0, which sends no labels. */
 const COLOR = "#8CB9BD";
@@ -42,12 +42,28 @@ export function rows(contest, onForms, votes = onForms) {
   }));
 }
 
-function sums({ valid, invalid, total }) {
-  return [["Suara sah", grouped(valid)], ["Suara tidak sah", grouped(invalid)], ["Jumlah suara", grouped(total)]];
+const FIGURES = [["valid", "Suara sah"], ["invalid", "Suara tidak sah"], ["total", "Jumlah suara"], ["turnout", "Pengguna hak pilih"]];
+
+/** A region's figures, each with the forms that it rests on unless those are all counted forms. */
+function figures(totals, { reported, held, partial, counted: stated }) {
+  // A node of release 0.4.0 does not say which forms lack a figure.
+  const unstated = stated === undefined && partial > 0 ? 0 : reported - held;
+  return FIGURES.map(([key, name]) => {
+    const forms = totals.forms?.[key] ?? unstated;
+    if (forms === 0 && reported > 0) return [name, NOTHING];
+    return forms < reported - held ? [name, grouped(totals[key]), `dari ${grouped(forms)} formulir`] : [name, grouped(totals[key])];
+  });
 }
 
-function counted({ stations, reported }) {
-  return { share: progress(reported, stations), text: `${grouped(reported)} dari ${grouped(stations)}`, whole: stations > 0 && reported === stations };
+/** The stations whose forms are in the sums. */
+function counted({ stations, reported, held }) {
+  const forms = reported - held;
+  return { share: progress(forms, stations), text: `${grouped(forms)} dari ${grouped(stations)}`, whole: stations > 0 && forms === stations, held: held > 0 && `${grouped(held)} ditahan` };
+}
+
+/** The texts of all notices but those that every sheet has in its title and its banner. */
+function notices({ notices: all = [] }) {
+  return all.filter(({ kind }) => !["unofficial", "demo", "rehearsal"].includes(kind)).map(({ text }) => text);
 }
 
 function marks({ held, flagged, partial, certified }) {
@@ -71,7 +87,7 @@ export function regionSheet(body, contest, choices) {
   return {
     kind: "region", code: region.code, name: region.name, level: level(region.code), path: region.path.filter(({ code }) => code !== region.code),
     contest: contest.id, election: contest.election, contestName: titled(contest, asOf), choices, rows: rows(contest, totals.votes, totals.counted_votes),
-    sums: [...sums(totals), ["Pengguna hak pilih", grouped(totals.turnout)]], counted: counted(body.progress), marks: marks(body.progress),
+    sums: figures(totals, body.progress), counted: counted(body.progress), marks: marks(body.progress), notices: notices(asOf), rule: body.rule?.sentences ?? [],
     at: moment(asOf.at, region.code), changed: asOf.index, version: `versi ${grouped(asOf.version)}`, index: `indeks ${grouped(asOf.index)}`,
     children: body.children.map(child), address: `/${contest.id}/${region.code}`, pollMs: body.next_poll_ms || POLL_MS,
   };
@@ -84,7 +100,7 @@ export function stationSheet(station, tally, contest, choices) {
     kind: "station", code: station.code, name: station.name, level: "TPS", path: station.path, registered: station.registered,
     contest: contest.id, election: contest.election, contestName: titled(contest, tally), choices, state: tally.state, flags: tally.flags,
     marks: tally.count_kind ? [{ kind: "flagged", text: COUNT_KINDS[tally.count_kind] ?? tally.count_kind }] : [],
-    rows: tally.form ? rows(contest, tally.form.votes, tally.counted_votes) : [], sums: tally.form ? sums(tally.form) : [],
+    rows: tally.form ? rows(contest, tally.form.votes, tally.counted_votes) : [], sums: tally.form ? FIGURES.slice(0, 3).map(([key, name]) => [name, grouped(tally.form[key])]) : [], notices: notices(tally),
     at: moment(latest?.at, station.code), changed: latest?.index ?? 0, version: `revisi ${grouped(tally.revision)}`, index: latest ? `indeks ${grouped(latest.index)}` : "",
     address: `/tps/${station.code}/${contest.id}`, pollMs: POLL_MS,
   };

@@ -15,8 +15,8 @@ export const TEST = {
   rows: ["1", "2"].map((number) => ({ number, name: "Baris contoh dengan nama yang panjang", votes: "1.234.567", share: { text: "50,00%" } })),
 };
 
-function line(name, count) {
-  return h("div", {}, h("dt", {}, name), h("dd", {}, count));
+function line([name, count, basis]) {
+  return h("div", {}, h("dt", {}, basis ? `${name} (${basis})` : name), h("dd", {}, count));
 }
 
 function slip(sheet) {
@@ -27,7 +27,8 @@ function slip(sheet) {
     h("p", { class: "slip-brand" }, "RAKIT hitung suara"), h("p", {}, sheet.contestName), h("h2", {}, sheet.name), path && h("p", {}, path),
     sheet.state && h("p", {}, `Status: ${stateWords(sheet.state)}`), sheet.counted && h("p", {}, `TPS masuk ${sheet.counted.text} (${sheet.counted.share.text})`),
     sheet.marks?.map(({ text }) => h("p", {}, text)),
-    sheet.rows.length > 0 && [h("ol", {}, sheet.rows.map(row)), h("dl", {}, sheet.sums.map(([name, count]) => line(name, count)))],
+    sheet.rows.length > 0 && [h("ol", {}, sheet.rows.map(row)), h("dl", {}, sheet.sums.map(line))],
+    sheet.rule?.map((text) => h("p", {}, text)), sheet.notices?.map((text) => h("p", {}, text)),
     h("p", {}, sheet.at ? `Data per ${[sheet.at, sheet.version, sheet.index].filter(Boolean).join(", ")}` : sheet.kind !== "test" && "Belum ada formulir yang masuk"),
     h("p", { class: "slip-notice" }, NOTICE), picture(address, `Kode QR ke ${address}`), h("p", { class: "slip-address" }, address));
 }

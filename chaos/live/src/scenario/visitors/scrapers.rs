@@ -68,7 +68,7 @@ pub(super) fn read(code: &str, bytes: &[u8]) -> Result<SirekapContent, String> {
         return Ok(SirekapContent::Station(file.chart.as_ref().map(votes)));
     }
     let file: Region = serde_json::from_slice(bytes).map_err(wrong)?;
-    let is_in = |line: &&BTreeMap<String, Value>| line.get("status_progress") == Some(&Value::Bool(true));
+    let is_in = |line: &&BTreeMap<String, Value>| line.get("persen") == Some(&Value::from(100.0));
     let reported = file.table.values().filter(is_in).count() as u64;
     Ok(SirekapContent::Region {
         sums: Sums { reported: file.progres.progres, votes: votes(&file.chart) },
@@ -105,7 +105,12 @@ async fn fetch(context: VisitorContext<'_>, visitor: &Visitor, code: &str) -> Op
     let source = format!("Sirekap's file of node {}", visitor.id);
     match read(code, &body) {
         Ok(parsed) => {
-            let file = File { source, code: code.to_owned(), content: parsed };
+            let file = File {
+                source,
+                code: code.to_owned(),
+                content: parsed,
+                may_count_held: context.has_other_release,
+            };
             context.record.checked("sirekap", file.check());
             Some(file)
         }

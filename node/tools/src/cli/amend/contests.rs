@@ -6,10 +6,14 @@ use api_contract::dto::amendments::AmendmentEntry;
 use api_contract::dto::catalog::ContestPage;
 use api_contract::dto::contests::Contest;
 use api_contract::dto::seats::{MissingSeats, SeatsPage};
+use api_contract::loading::contests::{check_numbers, kind_warning};
 use clap::{Args, Subcommand};
 use node_client::operator::block_on;
 use node_client::output::Output;
+use node_client::table_file::localised;
 use node_import::amend::Amender;
+use node_import::contest_checks::as_stored;
+use node_import::contest_corrections::inherited_marks;
 use node_import::contests_file;
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -79,6 +83,10 @@ pub(in crate::cli) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
                     "{file}: must have exactly one contest, with an id other than {id}"
                 ))
             })?;
+            check_numbers(&successor).map_err(|cause| Failure::failed(localised(&cause)))?;
+            if let Some(cause) = kind_warning(successor.id.as_str(), &successor.kind) {
+                output.warn(localised(&cause));
+            }
             let successor = Some(Contest::of(&successor));
             (one, AmendmentEntry::RetireContest { contest: one.contest.clone(), successor })
         }
@@ -96,7 +104,12 @@ async fn amend(one: &OneContest, amendment: AmendmentEntry, output: &Output) -> 
         None => Ok(None),
     };
     let had_estimate = estimate().await?.is_some();
-    let defined = amender.send(vec![amendment]).await?;
+    let defined = amender.send(vec![amendment.clone()]).await?;
+    if let AmendmentEntry::RetireContest { contest, successor: Some(successor) } = &amendment
+        && defined.changed > 0
+    {
+        keep_disqualified(&amender, contest, successor).await?;
+    }
     let (after, council) = (estimate().await, council.as_deref().unwrap_or_default());
     if had_estimate && matches!(after, Ok(None)) {
         output.warn(&text!(
@@ -112,6 +125,18 @@ async fn amend(one: &OneContest, amendment: AmendmentEntry, output: &Output) -> 
     }
     Report::of(&defined, Vec::new(), false).print(output);
     after.map(drop)
+}
+
+/// Disqualifies the same persons and parties in the successor. The node does that only where the identifier is the same.
+async fn keep_disqualified(amender: &Amender<'_>, retired: &str, successor: &Contest) -> Result<(), Failure> {
+    let Some(page) = amender.find::<ContestPage>(&format!("contests/{retired}")).await? else {
+        return Ok(());
+    };
+    for (option, reason) in inherited_marks(&page, &as_stored(successor)?)? {
+        let entry = AmendmentEntry::DisqualifyOption { contest: successor.id.clone(), option, reason: None };
+        Amender::new(amender.client, &reason).await?.send(vec![entry]).await?;
+    }
+    Ok(())
 }
 
 /// Identifies the council that a contest elects, as `election/region`, for example `pdpr/0`.

@@ -120,7 +120,7 @@ pub(super) async fn run(arguments: &Arguments, disqualified: bool, output: &Outp
             Change::note(&mut changes, &contest, &choice.line(), [word(before), word(disqualified)]);
             let contest = contest.clone();
             amendments.push(if disqualified {
-                AmendmentEntry::DisqualifyOption { contest, option }
+                AmendmentEntry::DisqualifyOption { contest, option, reason: None }
             } else {
                 AmendmentEntry::ReinstateOption { contest, option }
             });

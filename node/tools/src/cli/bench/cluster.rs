@@ -149,6 +149,8 @@ fn body(contest: &Contest) -> TallyBody {
         form: Form {
             registered: Some(of(250)),
             turnout: Some(Turnout { dpt: all, dptb: none, dpk: none, total: all }),
+            registered_total: None,
+            turnout_total: None,
             ballots: Some(Ballots { received: 255, used: 200, returned: 0, unused: 55 }),
             disabled: Some(none),
             votes: Votes(contest.options.iter().map(|option| option.id.clone()).zip(counts).collect()),

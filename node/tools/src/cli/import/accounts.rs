@@ -3,13 +3,15 @@
 use std::path::PathBuf;
 
 use api_contract::dto::master::Defined;
+use api_contract::dto::session::Account;
 use api_contract::dto::status::Status;
-use api_contract::loading::accounts::{AccountList, shape};
+use api_contract::loading::accounts::{AccountList, AccountRow, shape};
 use clap::Args;
 use node_client::client::Client;
 use node_client::output::{Output, progress};
 use node_import::accounts;
 use node_import::codes::{CodeStore, SmsCodes, place_names, print};
+use node_import::writer::{Pass, Writer};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
@@ -45,11 +47,11 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
         return Report::blocked(&rejects).conclude(&file.name, rejects, Ok(()), output);
     }
     let client = table.source.client()?;
-    let (mut defined, mut changes, mut printed) = (Defined::default(), Vec::new(), Ok(0));
-    if table.source.dry_run {
-        defined = accounts::preview(&client, &list, &mut changes).await?;
-    } else {
-        printed = store(arguments, &client, &list, &mut defined, output).await;
+    let (mut defined, mut changes) = (Defined::default(), Vec::new());
+    let super_admins = accounts::compare(&client, &list, &mut changes).await?;
+    let printed = load(arguments, &client, &list, super_admins, &mut defined, output).await;
+    if defined.changed == 0 {
+        changes.clear();
     }
     let summary = json!({
         "read": list.rows.len(),
@@ -69,28 +71,61 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     )
 }
 
-/// Stores the accounts. With `--codes`, also writes their codes on printable cards. Returns the number of cards.
-async fn store(
+/// Stores the accounts, or does a dry run. With `--codes`, also writes their codes on printable cards. Returns the
+/// number of cards. After a failure, `defined` counts what is stored.
+async fn load(
     arguments: &Arguments,
     client: &Client,
     list: &AccountList,
+    mut super_admins: Vec<&AccountRow>,
     defined: &mut Defined,
     output: &Output,
 ) -> Result<u64, Failure> {
-    let mut issued = arguments.codes.as_deref().map(CodeStore::open).transpose()?.unwrap_or_default();
-    let bodies = accounts::bodies(&list.rows, arguments.reset, &mut issued)?;
-    // Save the codes before sending their hashes, so that a crash cannot lose a code that an officer needs.
-    issued.save()?;
-    let bar = progress(u64::try_from(list.rows.len()).ok());
-    for body in &bodies {
-        let done: Defined = client.post("/api/v1/master/accounts", body, None).await?.value;
-        issued.withdraw(&done.kept);
-        defined.add(done);
-        bar.inc(units::to_u64(body.accounts.len()));
+    let (dry_run, directory) = (arguments.table.source.dry_run, arguments.codes.as_deref());
+    let open = if dry_run { CodeStore::read } else { CodeStore::open };
+    let mut issued = directory.map(open).transpose()?.unwrap_or_default();
+    // The caller's own row may end its session or take its rights, so it is the last request of all.
+    let caller = client.get::<Account>("/api/v1/me").await?.value.username;
+    super_admins.retain(|row| row.username != caller);
+    let others = list.rows.iter().filter(|row| row.username != caller);
+    let others = accounts::bodies(others, arguments.reset, &mut issued)?;
+    let own = accounts::bodies(list.get(&caller), arguments.reset, &mut issued)?;
+    let (bar, mut cards) = (progress(u64::try_from(list.rows.len()).ok()), None);
+    for writer in Writer::passes(client, dry_run).await? {
+        let is_stored = writer.pass == Pass::Store;
+        if is_stored {
+            // Save the codes before sending their hashes, so that a crash cannot lose a code that an officer needs.
+            issued.save()?;
+        }
+        let mut trial = Defined::default();
+        let counts = if is_stored { &mut *defined } else { &mut trial };
+        bar.set_position(0);
+        for body in &others {
+            counts.add(accounts::send(writer, body, &[]).await?);
+            bar.inc(units::to_u64(body.accounts.len()));
+        }
+        if is_stored && directory.is_some() {
+            issued.withdraw(&counts.kept);
+            issued.save()?;
+            let common = client.get::<Status>("/api/v1/status").await?.value.common_url;
+            let url = arguments.url.clone().or(common).unwrap_or_else(|| client.address());
+            cards = Some((
+                url,
+                place_names(client, &list.rows).await?,
+                SmsCodes::read(client, &list.rows, &issued).await?,
+            ));
+        }
+        for body in &own {
+            counts.add(accounts::send(writer, body, &super_admins).await?);
+        }
+        if writer.pass == Pass::DryRun {
+            *defined = trial;
+        }
     }
-    issued.save()?;
     bar.finish_and_clear();
-    let Some(directory) = &arguments.codes else { return Ok(0) };
+    issued.withdraw(&defined.kept);
+    issued.save()?;
+    let Some(directory) = directory else { return Ok(0) };
     if let Some(first) = defined.kept.first() {
         let (count, shown) = (defined.kept.len(), directory.display());
         output.warn(&text!(
@@ -98,8 +133,10 @@ async fn store(
             "{count} accounts, such as {first}, keep a code or password that is not in {shown}; --reset gives them new codes"
         ));
     }
-    let common = client.get::<Status>("/api/v1/status").await?.value.common_url;
-    let url = arguments.url.clone().or(common).unwrap_or_else(|| client.address());
-    let sms = SmsCodes::read(client, &list.rows, &issued).await?;
-    print(&list.rows, &issued, directory, &url, &place_names(client, &list.rows).await?, &sms)
+    match cards {
+        Some((url, places, sms)) => print(&list.rows, &issued, directory, &url, &places, &sms),
+        None => {
+            Ok(units::to_u64(list.rows.iter().filter(|row| issued.code(&row.username).is_some()).count()))
+        }
+    }
 }

@@ -7,6 +7,7 @@ use api_contract::dto::catalog::ContestPage;
 use api_contract::dto::earlier::{EarlierBody, EarlierPage, EarlierRegion};
 use api_contract::dto::master::Defined;
 use api_contract::dto::status::Status;
+use api_contract::routes::OfficerCall;
 use clap::Args;
 use node_client::client::Client;
 use node_client::output::Output;
@@ -14,6 +15,7 @@ use node_client::table_file::TableFile;
 use node_import::contest_checks::as_stored;
 use node_import::earlier::{self, Totals};
 use node_import::register::first_unknown;
+use node_import::writer::{Pass, Writer};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
@@ -145,34 +147,40 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
             "{summed} regions are not in the file; they get the sums of the regions below them"
         ));
     }
-    if arguments.source.dry_run {
-        Report::of(&json!({ "read": totals.len() }), Vec::new(), true).print(output);
-        return Ok(());
+    let regions =
+        totals.into_iter().map(|(code, contestants)| EarlierRegion { code: code.to_string(), contestants });
+    let (regions, mut defined) = (regions.collect::<Vec<_>>(), Defined::default());
+    for writer in Writer::passes(&client, arguments.source.dry_run).await? {
+        defined = send(writer, arguments, &regions).await?;
     }
-    Report::of(&send(&client, arguments, totals).await?, Vec::new(), false).print(output);
+    let mut summary = json!(defined);
+    summary["read"] = regions.len().into();
+    Report::of(&summary, Vec::new(), arguments.source.dry_run).print(output);
     Ok(())
 }
 
 /// Sends parent regions before their children. A rerun does not recompute a parent whose total differs from the sum of
 /// its stored children. So if the import fails halfway, the parents must already have their new totals.
-async fn send(client: &Client, arguments: &Arguments, totals: Totals) -> Result<Defined, Failure> {
-    let regions =
-        totals.into_iter().map(|(code, contestants)| EarlierRegion { code: code.to_string(), contestants });
-    let (regions, mut defined) = (regions.collect::<Vec<_>>(), Defined::default());
+async fn send(
+    writer: Writer<'_>,
+    arguments: &Arguments,
+    regions: &[EarlierRegion],
+) -> Result<Defined, Failure> {
+    let mut defined = Defined::default();
     for (sent, part) in (0..).step_by(REGIONS_MAX).zip(regions.chunks(REGIONS_MAX)) {
         let (contest, name, all) = (arguments.contest.clone(), arguments.name.clone(), regions.len());
         let body = EarlierBody { contest, name, regions: part.to_vec() };
-        let answer = client.post("/api/v1/master/earlier-results", &body, None).await.map_err(|error| {
-            let mut failure = Failure::from(error);
-            failure.text.extend((sent > 0).then(|| {
-                text!(
-                    "; {sent} dari {all} wilayah sudah tersimpan, jalankan lagi impor ini",
-                    "; {sent} of {all} regions are stored, run this import again"
-                )
-            }));
-            failure
-        })?;
-        defined.add(answer.value);
+        let answer =
+            writer.define(OfficerCall::DefineEarlierResults, &body).await.map_err(|mut failure| {
+                failure.text.extend((sent > 0 && writer.pass == Pass::Store).then(|| {
+                    text!(
+                        "; {sent} dari {all} wilayah sudah tersimpan, jalankan lagi impor ini",
+                        "; {sent} of {all} regions are stored, run this import again"
+                    )
+                }));
+                failure
+            })?;
+        defined.add(answer);
     }
     Ok(defined)
 }

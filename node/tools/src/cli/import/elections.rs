@@ -8,18 +8,20 @@ use api_contract::dto::contests::ContestOption;
 use api_contract::dto::master::Defined;
 use api_contract::dto::seats::SeatsBody;
 use api_contract::dto::status::Status;
+use api_contract::routes::OfficerCall;
 use clap::Args;
 use node_client::client::Client;
 use node_client::output::{Output, progress};
 use node_client::table_file::TableFile;
-use node_import::amend::Amender;
+use node_import::contest_corrections::{OptionKey, VotesFollow};
+use node_import::contest_plan::{ContestPlan, Corrections};
 use node_import::contests::{Spool, catalog};
-use node_import::{candidates, constituencies, contests_file};
+use node_import::writer::Writer;
+use node_import::{candidates, constituencies, contests_file, membership};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 use table::{Fault, cause};
-use tally::election::Kind;
 use tally::region::Level;
 use tally::seats::{SEATS_LEVEL, WHOLE_BASIS_POINTS};
 
@@ -40,6 +42,10 @@ pub(in crate::cli) struct ContestsArguments {
     /// | Alasannya; disimpan dalam catatan audit dan ditampilkan kepada publik
     #[arg(long, value_name = "TEXT", requires = "corrections", value_parser = parse_reason)]
     reason: Option<String>,
+    /// What stored votes stay with if names move to other ballot numbers: name or number
+    /// | Yang diikuti suara tersimpan bila nama pindah nomor urut: name (nama) atau number (nomor urut)
+    #[arg(long, value_name = "WHICH", requires = "corrections")]
+    votes_follow: Option<VotesFollow>,
 }
 
 #[derive(Debug, Args)]
@@ -92,7 +98,8 @@ fn parse_basis_points(text: &str) -> Result<u32, String> {
 }
 
 pub(super) async fn contests(arguments: &ContestsArguments, output: &Output) -> Result<(), Failure> {
-    send(&contests_file::read(&arguments.source.file, encode_contest)?, arguments, output).await
+    send(&contests_file::read(&arguments.source.file, encode_contest)?, OptionKey::Id, arguments, output)
+        .await
 }
 
 pub(super) async fn candidates(arguments: &CandidatesArguments, output: &Output) -> Result<(), Failure> {
@@ -115,33 +122,35 @@ pub(super) async fn candidates(arguments: &CandidatesArguments, output: &Output)
         contest.poll_day = arguments.poll_day.map(|day| day.to_string());
         contest.photo_required = arguments.photo_required;
         contest.reason_required = arguments.reason_required;
-        spool.push(&json!(contest))?;
+        spool.push(&candidates::named_values(&contest))?;
     }
-    send(&spool, &arguments.contests, output).await
+    send(&spool, OptionKey::Number, &arguments.contests, output).await
 }
 
-async fn send(spool: &Spool, arguments: &ContestsArguments, output: &Output) -> Result<(), Failure> {
-    let ContestsArguments { source, reason, .. } = arguments;
+async fn send(
+    spool: &Spool,
+    key: OptionKey,
+    ContestsArguments { source, reason, votes_follow, .. }: &ContestsArguments,
+    output: &Output,
+) -> Result<(), Failure> {
     let (client, bar) = (source.client()?, progress(None));
-    let (defined, changes) = match reason {
-        Some(reason) => spool.correct(&Amender::new(&client, reason).await?, source.dry_run, &bar).await?,
-        None => (spool.send(&client, source.dry_run, &bar).await?, Vec::new()),
-    };
-    bar.finish_and_clear();
-    let catalog = catalog(&client).await;
-    let mut alone = catalog.iter().flatten().collect::<Vec<_>>();
-    alone.retain(|entry| {
-        entry.election.is_none() && entry.id != entry.kind && Kind::of(&entry.kind).is_some()
-    });
-    if let Some(first) = alone.first() {
-        let (count, id) = (alone.len(), &first.id);
-        output.warn(&text!(
-            "{count} kontes, antara lain {id}, tidak ikut jumlah pemilihannya: wilayahnya tumpang tindih, atau calonnya tanpa baris partai",
-            "{count} contests, such as {id}, are not in the sums of their election: they overlap another, or candidates lack their party's line"
-        ));
+    let corrections = reason.as_deref().map(|reason| Corrections { reason, votes_follow: *votes_follow });
+    let plan = ContestPlan::of(&client, spool, key, corrections).await?;
+    let mut defined = Defined::default();
+    for writer in Writer::passes(&client, source.dry_run).await? {
+        defined = plan.send(writer, &bar).await?;
     }
-    let checked = check_parties(&client, catalog.as_deref().unwrap_or_default(), output).await;
-    Report::of(&defined, changes, source.dry_run).print(output);
+    bar.finish_and_clear();
+    let mut catalog = catalog(&client).await;
+    if source.dry_run {
+        catalog = membership::predicted(&client, catalog?, plan.written()?).await;
+    }
+    let entries = catalog.as_deref().unwrap_or_default();
+    for warning in plan.warnings.iter().chain(&membership::warnings(entries)) {
+        output.warn(warning);
+    }
+    let checked = check_parties(&client, entries, output).await;
+    Report::of(&defined, plan.changes, source.dry_run).print(output);
     catalog.and(checked)
 }
 
@@ -224,10 +233,13 @@ pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result
         ))));
     }
     let mut defined = Defined::default();
-    for plan in plans.values() {
-        if !arguments.source.dry_run {
-            defined.add(client.post("/api/v1/master/seats", plan, None).await?.value);
+    for writer in Writer::passes(&client, arguments.source.dry_run).await? {
+        defined = Defined::default();
+        for plan in plans.values() {
+            defined.add(writer.define(OfficerCall::DefineSeats, plan).await?);
         }
+    }
+    for plan in plans.values() {
         let mut members = stored.iter().filter(|contest| contest.election.as_ref() == Some(&plan.election));
         if let Some(contest) = members.find(|contest| !arguments.off && !plan.seats.contains_key(&contest.id))
         {
@@ -238,8 +250,8 @@ pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result
             ));
         }
     }
-    let summary =
-        if arguments.source.dry_run { json!({ "constituencies": entries.len() }) } else { json!(defined) };
+    let mut summary = json!(defined);
+    summary["constituencies"] = entries.len().into();
     Report::of(&summary, Vec::new(), arguments.source.dry_run).print(output);
     Ok(())
 }

@@ -7,6 +7,7 @@ mod register;
 mod report;
 mod source;
 mod tallies;
+mod undo;
 
 use clap::Subcommand;
 use node_client::operator::block_on;
@@ -39,6 +40,9 @@ pub(super) enum Verb {
     /// Load tallies by station (CSV)
     /// | Memuat suara per TPS (CSV)
     Tallies(tallies::Arguments),
+    /// Undo an import of tallies; forms that have changed since are listed and left alone
+    /// | Membatalkan impor suara; formulir yang sudah berubah didaftar dan dibiarkan
+    Undo(undo::Arguments),
     /// Load accounts (CSV: username,password,role,scope; without a password they get a one-time code)
     /// | Memuat akun (CSV: username,password,role,scope; tanpa kata sandi diberi kode sekali pakai)
     Accounts(accounts::Arguments),
@@ -54,6 +58,7 @@ pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
             Verb::Seats(arguments) => elections::seats(arguments, output).await,
             Verb::Earlier(arguments) => earlier::run(arguments, output).await,
             Verb::Tallies(arguments) => Box::pin(tallies::run(arguments, output)).await,
+            Verb::Undo(arguments) => undo::run(arguments, output).await,
             Verb::Accounts(arguments) => accounts::run(arguments, output).await,
         }
     })

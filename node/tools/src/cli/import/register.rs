@@ -65,20 +65,17 @@ async fn load(
     let rows = register::read(&file, &shape, add, &mut rejects)?;
     let (regions, stations) = rows.size();
     let bar = progress(None);
-    let mut comparison = register::compare(&client, rows, &bar).await?;
+    let comparison = register::compare(&client, rows, &bar).await?;
     bar.finish_and_clear();
     register::reject_orphans(&file, &shape, &comparison, &mut rejects)?;
     if rejects.count() > 0 && !table.partial {
         return Report::blocked(&rejects).conclude(&file.name, rejects, Ok(()), output);
     }
-    let changes = std::mem::take(&mut comparison.changes);
-    let (mut defined, mut result) = (comparison.counts.clone(), Ok(()));
-    if !table.source.dry_run {
-        let bar = progress(Some(defined.created + defined.changed));
-        defined = Defined::default();
-        result = register::send(&client, comparison, &mut defined, &bar).await;
-        bar.finish_and_clear();
-    }
+    let bar = progress(Some(comparison.counts.created + comparison.counts.changed));
+    let mut defined = Defined::default();
+    let result = register::load(&client, &comparison, table.source.dry_run, &mut defined, &bar).await;
+    bar.finish_and_clear();
+    let changes = if defined.changed > 0 { comparison.changes } else { Vec::new() };
     let summary = json!({
         "regions": regions,
         "stations": stations,

@@ -4,14 +4,16 @@ use std::path::PathBuf;
 
 use api_contract::dto::master::Defined;
 use api_contract::dto::status::Status;
+use api_contract::loading::Comparison;
 use clap::{Args, ValueEnum};
 use node_client::client::Client;
 use node_client::output::{Output, progress};
 use node_client::table_file::TableFile;
-use node_import::feed::{Feed, Layout, Numbering};
+use node_import::feed::{Feed, Layout, Numbering, Origin, Villages};
 use node_import::mapping::Mapping;
-use node_import::plan::Plan;
+use node_import::plan::{Plan, RepeatedCount};
 use node_import::tallies::{Import, Survey, survey};
+use node_import::writer::Writer;
 use node_import::{abroad, contests, register};
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -41,6 +43,10 @@ pub(in crate::cli) struct Arguments {
     /// | Alasan koreksi ini; terbaca oleh publik
     #[arg(long, value_name = "TEXT", requires = "corrections", default_value = "koreksi dari impor", value_parser = parse_reason)]
     reason: String,
+    /// What a marked row is that differs from a stored re-vote or recount: correction (of a typing error) or new
+    /// | Arti baris bertanda yang berbeda dari PSU atau hitung ulang tersimpan: correction (salah ketik) atau new (diulang lagi)
+    #[arg(long, value_name = "WHICH", requires = "corrections")]
+    repeated_count: Option<RepeatedCount>,
     /// Names of the file's columns (TOML)
     /// | Nama kolom dalam berkas itu (TOML)
     #[arg(long, value_name = "FILE")]
@@ -49,10 +55,10 @@ pub(in crate::cli) struct Arguments {
     /// | Arti N di kolom `suara_pN`, bila keduanya berbeda: number (nomor urut) atau position (posisi dalam pemilihan)
     #[arg(long, value_name = "WHICH")]
     vote_columns: Option<Numbering>,
-    /// Load an export although it is of another contest or of a rehearsal: other-contest, rehearsal
-    /// | Memuat ekspor meskipun dari pemilihan lain atau dari latihan: other-contest, rehearsal
+    /// Load an export although it is of another contest, a rehearsal or a demo: other-contest, rehearsal, demo
+    /// | Memuat ekspor meskipun dari pemilihan lain, latihan, atau demo: other-contest, rehearsal, demo
     #[arg(long, value_name = "WHICH", value_delimiter = ',')]
-    allow: Vec<Origin>,
+    allow: Vec<Allowed>,
     /// Add stations that are not registered: abroad
     /// | Menambahkan TPS yang belum terdaftar: abroad (luar negeri)
     #[arg(long, value_name = "WHICH")]
@@ -73,9 +79,10 @@ enum ExtraStations {
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
-enum Origin {
+enum Allowed {
     OtherContest,
     Rehearsal,
+    Demo,
 }
 
 fn parse_in_flight(text: &str) -> Result<usize, String> {
@@ -95,44 +102,56 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
         confirm: arguments.confirm,
         correction_reason: arguments.corrections.then(|| arguments.reason.clone()),
         rehearsal: false,
+        repeated: arguments.repeated_count,
         dry_run: table.source.dry_run,
+        added: Comparison::default(),
+        import: None,
         in_flight: arguments.in_flight,
         patience: table.source.patience(),
     };
     let client = table.source.connection.officer(plan.patience)?;
     let contest = contests::stored(&client, &plan.contest).await?;
-    let layout = match &arguments.columns {
-        Some(path) => Layout::mapped(&contest, &Mapping::read(path)?, arguments.vote_columns)?,
-        None => Layout::numbered(&contest, arguments.vote_columns)?,
-    };
+    let mapping = arguments.columns.as_deref().map(Mapping::read).transpose()?.unwrap_or_default();
+    let mut layout = Layout::new(&contest, &mapping, arguments.vote_columns)?;
     let begun = Instant::now();
     let (file, mut rejects) = table.open(&layout.shape, output)?;
-    check_contest(arguments, &file.name, file.fact("contest"))?;
-    let feed = Feed::open(&file, &layout)?;
-    // Read the whole table first, even with `--partial`: a fatal error must stop the import before anything is stored.
+    // A JSON export names its origin before its columns, and that is the better reason to refuse it.
+    check_origin(arguments, &client, &file.name, &Origin::of(&file, &plan.contest)).await?;
+    if layout.needs_villages(&file) {
+        layout.learn(Villages::fetch(&client, &contest.regions).await?);
+    }
+    let mut feed = Feed::check(&file, &layout)?;
+    check_origin(arguments, &client, &file.name, &feed.origin).await?;
+    plan.rehearsal = feed.origin.rehearsal && !arguments.allow.contains(&Allowed::Rehearsal);
+    feed.check_stations(&client, arguments.add_stations.is_some()).await?;
+    for warning in &feed.warnings {
+        output.warn(warning);
+    }
     let bar = progress(None);
-    let survey = survey(feed, &plan.contest, (!table.partial).then_some(&mut rejects), &bar)?;
+    let survey = survey(&feed, (!table.partial).then_some(&mut rejects), &bar)?;
     bar.finish_and_clear();
     if rejects.count() > 0 {
         return Report::blocked(&rejects).conclude(&file.name, rejects, Ok(()), output);
     }
-    check_contest(arguments, &file.name, survey.other_contest.as_deref())?;
     if survey.forms == 0 {
         output.warn(&text!("berkas ini tidak punya baris data", "this file has no rows of data"));
     }
-    let is_of_rehearsal = survey.rehearsal || file.fact("as_of.rehearsal") == Some("true");
-    plan.rehearsal = is_of_rehearsal && !arguments.allow.contains(&Origin::Rehearsal);
-    if plan.rehearsal {
-        check_rehearsal(&client, &file.name).await?;
+    if plan.dry_run {
+        Writer::passes(&client, true).await?;
     }
     let added = match arguments.add_stations {
-        Some(ExtraStations::Abroad) => Some(add_stations(arguments, &client, &survey).await?),
+        Some(ExtraStations::Abroad) => Some(add_stations(arguments, &client, &survey, &mut plan).await?),
         None => None,
     };
+    plan.import = super::undo::announce(&client, &plan).await?;
     let bar = progress(Some(survey.forms));
     let mut import = Import::new(&mut rejects, &bar);
-    let result = import.run(&client, &plan, &contest, &file, &layout).await;
+    let result = import.run(&client, &plan, &contest, &feed).await;
     bar.finish_and_clear();
+    if import.lone_totals > 0 {
+        output.warn(&lone_totals_warning(import.lone_totals, import.keeps_lone_totals));
+    }
+    import.summary.import = plan.import.map(|id| id.to_string());
     import.summary.seconds = begun.elapsed().as_secs_f64();
     let mut report = Report::of(&import.summary, import.changes, plan.dry_run);
     if let (Some(added), Some(object)) = (added, report.summary.as_object_mut()) {
@@ -141,42 +160,67 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     report.conclude(&file.name, rejects, result, output)
 }
 
-/// Refuses a file that was exported from another contest. The columns alone cannot reveal this, because contests may
-/// share option ids. `own` is the contest id recorded in the file.
-fn check_contest(arguments: &Arguments, name: &str, own: Option<&str>) -> Result<(), Failure> {
-    let wanted = &arguments.contest;
-    match own {
-        Some(own) if own != wanted && !arguments.allow.contains(&Origin::OtherContest) => {
-            Err(Failure::usage(text!(
-                "{name}: ini ekspor pemilihan {own:?}, bukan {wanted}; perbaiki --contest, atau pakai --allow other-contest",
-                "{name}: this is an export of the contest {own:?}, not of {wanted}; correct --contest, or use --allow other-contest"
-            )))
-        }
-        _ => Ok(()),
+fn lone_totals_warning(forms: u64, are_kept: bool) -> String {
+    if are_kept {
+        return text!(
+            "{forms} formulir memuat DPT atau pengguna hak pilih tanpa rincian L dan P. Pemantau dan saksi perlu Rakit 0.5.0 untuk memeriksa formulir seperti ini",
+            "{forms} forms have a voter list or turnout without men and women. Observers and witnesses need Rakit 0.5.0 to verify such forms"
+        );
     }
+    text!(
+        "{forms} formulir: DPT atau pengguna hak pilih tanpa rincian L dan P tidak dimuat, karena perlu tingkat fitur 10. Jalankan `rakit level raise`, lalu impor lagi dengan --corrections",
+        "{forms} forms: a voter list or turnout without men and women is left out, because it needs feature level 10. Run `rakit level raise`, then import again with --corrections"
+    )
 }
 
-async fn check_rehearsal(client: &Client, name: &str) -> Result<(), Failure> {
-    if client.get::<Status>("/api/v1/status?consistency=linearizable").await?.value.rehearsal.is_some() {
+/// Refuses an export whose numbers do not belong in this count, unless `--allow` names its origin.
+async fn check_origin(
+    arguments: &Arguments,
+    client: &Client,
+    name: &str,
+    origin: &Origin,
+) -> Result<(), Failure> {
+    let (wanted, allowed) = (&arguments.contest, &arguments.allow);
+    if let Some(own) = origin.other_contest.as_ref().filter(|_| !allowed.contains(&Allowed::OtherContest)) {
+        return Err(Failure::usage(text!(
+            "{name}: ini ekspor pemilihan {own:?}, bukan {wanted}; perbaiki --contest, atau pakai --allow other-contest",
+            "{name}: this is an export of the contest {own:?}, not of {wanted}; correct --contest, or use --allow other-contest"
+        )));
+    }
+    let needs_rehearsal = origin.rehearsal && !allowed.contains(&Allowed::Rehearsal);
+    let needs_demo = origin.demo && !allowed.contains(&Allowed::Demo);
+    if !needs_rehearsal && !needs_demo {
         return Ok(());
     }
-    Err(Failure::usage(text!(
-        "{name}: ini ekspor latihan, dan klaster tidak sedang berlatih. Tidak ada yang disimpan; --allow rehearsal menghitungnya sebagai hasil sebenarnya",
-        "{name}: this is an export of a rehearsal, and the cluster is not in one. Nothing was stored; --allow rehearsal counts it as real results"
-    )))
+    let status = client.get::<Status>("/api/v1/status?consistency=linearizable").await?.value;
+    if needs_demo && status.demo.is_none() {
+        return Err(Failure::usage(text!(
+            "{name}: ini ekspor demo dengan angka rekaan, dan klaster ini bukan demo. Tidak ada yang disimpan; --allow demo menghitungnya sebagai hasil sebenarnya",
+            "{name}: this is an export of a demo with synthetic numbers, and the cluster is no demo. Nothing was stored; --allow demo counts it as real results"
+        )));
+    }
+    if needs_rehearsal && status.rehearsal.is_none() {
+        return Err(Failure::usage(text!(
+            "{name}: ini ekspor latihan, dan klaster tidak sedang berlatih. Tidak ada yang disimpan; --allow rehearsal menghitungnya sebagai hasil sebenarnya",
+            "{name}: this is an export of a rehearsal, and the cluster is not in one. Nothing was stored; --allow rehearsal counts it as real results"
+        )));
+    }
+    Ok(())
 }
 
-async fn add_stations(arguments: &Arguments, client: &Client, survey: &Survey) -> Result<Defined, Failure> {
+async fn add_stations(
+    arguments: &Arguments,
+    client: &Client,
+    survey: &Survey,
+    plan: &mut Plan,
+) -> Result<Defined, Failure> {
     let names = match &arguments.register {
         Some(path) => abroad::Names::read(&TableFile::open(path)?)?,
         None => abroad::Names::default(),
     };
     let bar = indicatif::ProgressBar::hidden();
-    let comparison = register::compare(client, names.register(&survey.abroad), &bar).await?;
-    if arguments.table.source.dry_run {
-        return Ok(comparison.counts);
-    }
+    plan.added = register::compare(client, names.register(&survey.abroad), &bar).await?;
     let mut defined = Defined::default();
-    register::send(client, comparison, &mut defined, &bar).await?;
+    register::load(client, &plan.added, plan.dry_run, &mut defined, &bar).await?;
     Ok(defined)
 }

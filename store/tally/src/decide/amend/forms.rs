@@ -13,20 +13,25 @@ use crate::decide::draft::Draft;
 use crate::decide::error::{Contradiction, Stop};
 use crate::decide::rights::Caller;
 use crate::decide::sums::SumsChange;
-use crate::decide::tallying::Target;
+use crate::decide::tallying::{Target, undone_report};
 use crate::flag::{Flag, RuleSet, Severity, VOTER_LIST_DIFFERS};
 use crate::ids::AccountId;
 use crate::neighbourhood::NeighbourForm;
 use crate::region::StationCode;
 use crate::row::{Change, Row, RowKey};
 use crate::rules::{self, Circumstances};
-use crate::station::{CountKind, Event, EventKind, Station, Tally, TallyState};
+use crate::station::{CountKind, Event, EventKind, ImportMark, Station, Tally, TallyState};
 
 use super::edit::Edit;
 
 /// Checks the form again against rule R16 (voter list differs from the register), using the data in `station`. Returns
 /// the updated form.
-fn reevaluated(draft: &Draft, contest: &Contest, station: &Station, before: &Tally) -> Tally {
+pub(in crate::decide) fn reevaluated(
+    draft: &Draft,
+    contest: &Contest,
+    station: &Station,
+    before: &Tally,
+) -> Tally {
     let circumstances = Circumstances { level: draft.ledger.level, ..Circumstances::default() };
     let found = rules::check_in(&before.form, contest, station, circumstances);
     let mut flags: Vec<Flag> =
@@ -49,6 +54,7 @@ fn append(
     target: Target,
     kind: EventKind,
     tally: Tally,
+    import: Option<ImportMark>,
 ) -> Result<Tally, Stop> {
     let Target { contest, station } = target;
     let place = edit.case.place;
@@ -84,6 +90,7 @@ fn append(
         reading: None,
         differences: Vec::new(),
         level: None,
+        import,
     };
     let events = tally.events.checked_add(1).ok_or(Contradiction::Overflow)?;
     draft.put(
@@ -107,7 +114,7 @@ pub(in crate::decide) fn reevaluate(
         return Ok(());
     }
     let target = Target { contest: contest.id, station: station.code };
-    let after = append(edit, draft, target, EventKind::Reevaluation, after)?;
+    let after = append(edit, draft, target, EventKind::Reevaluation, after, None)?;
     draft.change_sums(SumsChange::replace(target, Some(before), Some(&after), 1));
     draft.put(RowKey::Tally(contest.id, station.code), Row::Tally(after));
     Ok(())
@@ -121,13 +128,23 @@ pub(super) fn set_aside(
     station: StationCode,
 ) -> Result<Option<Tally>, Stop> {
     let Some(before) = edit.case.rows.tally(contest.id, station)? else { return Ok(None) };
-    let target = Target { contest: contest.id, station };
-    let after = append(edit, draft, target, EventKind::Withdrawal, before.clone())?;
+    withdraw(edit, draft, Target { contest: contest.id, station }, before, None).map(Some)
+}
+
+fn withdraw(
+    edit: Edit<'_>,
+    draft: &mut Draft,
+    target: Target,
+    before: &Tally,
+    undo: Option<ImportMark>,
+) -> Result<Tally, Stop> {
+    let Target { contest, station } = target;
+    let after = append(edit, draft, target, EventKind::Withdrawal, before.clone(), undo)?;
     draft.change_sums(SumsChange::replace(target, Some(before), None, 1));
     draft.change_sums(SumsChange::Neighbour(target, None));
-    draft.delete(RowKey::Tally(contest.id, station));
-    draft.put(RowKey::SetAside(contest.id, station), Row::SetAside(after.clone()));
-    Ok(Some(after))
+    draft.delete(RowKey::Tally(contest, station));
+    draft.put(RowKey::SetAside(contest, station), Row::SetAside(after.clone()));
+    Ok(after)
 }
 
 /// Includes a station's form in the totals. The form's earlier events must already be stored under that station.
@@ -138,10 +155,10 @@ fn add_to_count(
     station: &Station,
     kind: EventKind,
     tally: &Tally,
-) -> Result<(), Stop> {
+) -> Result<Tally, Stop> {
     let target = Target { contest: contest.id, station: station.code };
     let known_events = edit.case.rows.set_aside(contest.id, station.code)?.map_or(0, |tally| tally.events);
-    let after = append(edit, draft, target, kind, reevaluated(draft, contest, station, tally))?;
+    let after = append(edit, draft, target, kind, reevaluated(draft, contest, station, tally), None)?;
     let new_events = after.events.checked_sub(known_events).ok_or(Contradiction::Underflow)?;
     draft.change_sums(SumsChange::replace(target, None, Some(&after), new_events));
     draft.change_sums(SumsChange::Neighbour(
@@ -149,11 +166,11 @@ fn add_to_count(
         Some(NeighbourForm::of(station.code, &after.form, &after.digest)),
     ));
     draft.delete(RowKey::SetAside(contest.id, station.code));
-    draft.put(RowKey::Tally(contest.id, station.code), Row::Tally(after));
-    Ok(())
+    draft.put(RowKey::Tally(contest.id, station.code), Row::Tally(after.clone()));
+    Ok(after)
 }
 
-/// If the withdrawn station has a form, adds that form back to the count.
+/// If the withdrawn station has a form that was not undone, adds that form back to the count.
 pub(super) fn restore(
     edit: Edit<'_>,
     draft: &mut Draft,
@@ -161,10 +178,14 @@ pub(super) fn restore(
     station: &Station,
 ) -> Result<(), Stop> {
     let Some(tally) = edit.case.rows.set_aside(contest.id, station.code)? else { return Ok(()) };
-    add_to_count(edit, draft, contest, station, EventKind::Restoration, tally)
+    if undone_report(edit.case, Target { contest: contest.id, station: station.code })?.is_none() {
+        add_to_count(edit, draft, contest, station, EventKind::Restoration, tally)?;
+    }
+    Ok(())
 }
 
-/// Moves a form to the station's new code, with a copy of its history.
+/// Moves a form to the station's new code, with a copy of its history. An undone form moves too, and is withdrawn
+/// again: a second history under the new code would overwrite the first one if the station moved back.
 pub(super) fn relocate(
     edit: Edit<'_>,
     draft: &mut Draft,
@@ -172,7 +193,9 @@ pub(super) fn relocate(
     from: StationCode,
     to: &Station,
 ) -> Result<(), Stop> {
-    let Some(tally) = set_aside(edit, draft, contest, from)? else { return Ok(()) };
+    let undone = undone_report(edit.case, Target { contest: contest.id, station: from })?;
+    let tally = set_aside(edit, draft, contest, from)?.or_else(|| undone.map(|(tally, _)| tally.clone()));
+    let Some(tally) = tally else { return Ok(()) };
     if !contest.held_at(to.code) {
         return Err(Obstacle::ContestNotAtTarget(contest.id).into());
     }
@@ -190,5 +213,9 @@ pub(super) fn relocate(
         }
         draft.put(RowKey::Event(contest.id, to.code, sequence), Row::Event(event));
     }
-    add_to_count(edit, draft, contest, to, EventKind::Move, &tally)
+    let moved = add_to_count(edit, draft, contest, to, EventKind::Move, &tally)?;
+    if let Some((_, undo)) = undone {
+        withdraw(edit, draft, Target { contest: contest.id, station: to.code }, &moved, undo.import.clone())?;
+    }
+    Ok(())
 }

@@ -16,7 +16,7 @@ use crate::log::FeedPosition;
 use crate::outcome::Outcome;
 use crate::region::RegionCode;
 use crate::row::{Change, Row, RowKey};
-use crate::station::Tally;
+use crate::station::{ImportMark, Tally};
 use crate::work::{self, ITEM_WORK_MAX};
 
 use super::edit::{CHANGED, Edit, UNCHANGED};
@@ -122,6 +122,9 @@ fn remove(edit: Edit<'_>, draft: &mut Draft, target: Target, found_at: FeedPosit
         let position = FeedPosition { index: event.index, item: event.item };
         if position != found_at && rows.change(event.index, event.item)?.is_some_and(own) {
             draft.delete(RowKey::Change(event.index, event.item));
+        }
+        if let Some(ImportMark::Write { import, .. }) = event.import {
+            draft.delete(RowKey::Import(import, event.index));
         }
         draft.delete(RowKey::Event(contest, station, sequence));
     }

@@ -1,0 +1,74 @@
+//! Wire types for the forms that an import has written, and for undoing them.
+
+use serde::{Deserialize, Serialize};
+use tally::command::REASON_BYTES_MAX;
+use utoipa::ToSchema;
+
+use super::description::body;
+use super::sets;
+
+/// The request header that names the import to which a batch or a release belongs.
+pub const IMPORT_HEADER: &str = "rakit-import";
+
+body! {
+    /// Body of `POST /imports/{import}/undo`.
+    #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+    #[serde(deny_unknown_fields)]
+    pub struct UndoBody {
+        /// The reason. The public can read it in each form's history.
+        pub reason: String => not_blank(REASON_BYTES_MAX, texts::reason_wrong()),
+    }
+
+    fn build(body) -> Option<String> {
+        reason
+    }
+}
+
+/// One page of the forms that an import has written, in the order of writing.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct ImportedForms {
+    /// The forms. Those of one log index are on one page, so a page may exceed `limit`.
+    pub forms: Vec<ImportedForm>,
+    /// Cursor of the next page; null on the last one.
+    #[schema(required)]
+    pub next: Option<String>,
+}
+
+/// A form that an import has written.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct ImportedForm {
+    /// The contest.
+    pub contest: String,
+    /// The station's current code.
+    pub station: String,
+    /// Whether the station had no form before the import.
+    pub created: bool,
+    /// Whether the import is undone at this form, or why it cannot be.
+    pub status: UndoStatus,
+    /// Kind of the event that decides the status: the import's own, its undo, or the last change since.
+    #[schema(value_type = sets::EventKind)]
+    pub event: String,
+    /// The role that caused this event.
+    #[schema(value_type = sets::Role)]
+    pub role: String,
+    /// Log index of this event.
+    pub index: u64,
+}
+
+/// Whether an import is undone at one form, or why it cannot be.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum UndoStatus {
+    /// The import can be undone.
+    Pending,
+    /// The import is undone.
+    Undone,
+    /// An account or another import has acted on the form since.
+    Changed,
+    /// The station is withdrawn.
+    Withdrawn,
+    /// The contest is closed.
+    Closed,
+    /// The station is outside the caller's scope.
+    Forbidden,
+}

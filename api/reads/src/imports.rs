@@ -1,0 +1,103 @@
+//! The forms that an import has written, and whether each can be undone.
+//!
+//! Invariant: a page reads only the log entries of its import, however much was written beside or after it.
+
+use api_contract::dto::imports::{ImportedForm, UndoStatus};
+use tally::account::Scope;
+use tally::amendment::Withdrawal;
+use tally::ids::{ContestId, ImportId};
+use tally::region::StationCode;
+use tally::row::{Change, RowKey};
+use tally::station::{EventKind, UndoState};
+
+use crate::ports::{ReadError, StateView};
+
+/// A station that has moved more often than this is reported as withdrawn.
+const MOVES_MAX: usize = 1_000;
+
+/// One page of an import's forms.
+#[derive(Debug, Default)]
+pub struct ImportPage {
+    pub forms: Vec<ImportedForm>,
+    /// The forms whose status is `pending`.
+    pub pending: Vec<(ContestId, StationCode)>,
+    /// The last log index of this page; `None` on the last page.
+    pub next: Option<u64>,
+}
+
+/// Reads the forms that `import` wrote after the log index `after`. The page ends with the log entry that reaches
+/// `limit` events. `scope` is that of the caller.
+pub fn read(
+    view: &dyn StateView,
+    import: ImportId,
+    scope: Scope,
+    after: u64,
+    limit: usize,
+) -> Result<ImportPage, ReadError> {
+    let first = RowKey::Import(import, after.saturating_add(1));
+    let entries = view.range(&first, &RowKey::Import(import, u64::MAX), limit + 1)?;
+    let mut page = ImportPage::default();
+    let mut events = 0;
+    let mut last = after;
+    for (key, _) in entries {
+        let RowKey::Import(_, index) = key else { continue };
+        if events >= limit {
+            page.next = Some(last);
+            break;
+        }
+        let feed = view.range(&RowKey::Change(index, 0), &RowKey::Change(index, u16::MAX), usize::MAX)?;
+        for (_, change) in feed.iter().filter_map(|(key, row)| Change::in_feed(key, row)) {
+            add(&mut page, view, import, scope, change)?;
+        }
+        events += feed.len().max(1);
+        last = index;
+    }
+    Ok(page)
+}
+
+/// Adds the form of a change, if that is the import's first event there.
+fn add(
+    page: &mut ImportPage,
+    view: &dyn StateView,
+    import: ImportId,
+    scope: Scope,
+    change: Change,
+) -> Result<(), ReadError> {
+    let contest = change.contest;
+    let (station, is_withdrawn) = current_code(view, change.station)?;
+    let history = view.events(&contest, station)?;
+    let first = (1..).zip(&history).find(|(_, event)| event.is_written_by(import));
+    let first = first.filter(|(number, _)| *number == change.event);
+    let Some(((_, first), state)) = first.zip(UndoState::of(import, &history)) else { return Ok(()) };
+    let is_closed = view.contest(&contest)?.is_none_or(|contest| contest.status.retired);
+    let (status, event) = match state {
+        UndoState::Undone(event) => (UndoStatus::Undone, event),
+        UndoState::Changed(event) => (UndoStatus::Changed, event),
+        UndoState::Pending { .. } if is_closed => (UndoStatus::Closed, first),
+        UndoState::Pending { .. } if is_withdrawn => (UndoStatus::Withdrawn, first),
+        UndoState::Pending { .. } if !scope.covers(station) => (UndoStatus::Forbidden, first),
+        UndoState::Pending { .. } => (UndoStatus::Pending, first),
+    };
+    page.pending.extend((status == UndoStatus::Pending).then_some((contest, station)));
+    page.forms.push(ImportedForm {
+        contest: contest.to_string(),
+        station: station.to_string(),
+        created: first.kind == EventKind::Report,
+        status,
+        event: event.kind.name().to_owned(),
+        role: event.role.name().to_owned(),
+        index: event.index,
+    });
+    Ok(())
+}
+
+/// Follows the moves of a station. Returns its current code, and whether it is withdrawn.
+fn current_code(view: &dyn StateView, mut code: StationCode) -> Result<(StationCode, bool), ReadError> {
+    for _ in 0..MOVES_MAX {
+        match view.station(code)?.and_then(|station| station.withdrawal) {
+            Some(Withdrawal::MovedTo(next)) => code = next,
+            withdrawal => return Ok((code, withdrawal.is_some())),
+        }
+    }
+    Ok((code, true))
+}

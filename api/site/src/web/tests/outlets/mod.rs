@@ -1,0 +1,119 @@
+//! Property: after any history, every outlet agrees with an independent model on progress, leader, figures and notices.
+//!
+//! `checks` has one case for each [`Outlet`], so a new outlet does not compile until it has joined this test.
+
+mod checks;
+mod histories;
+mod model;
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::io::Write as _;
+use std::process::{Command, Stdio};
+use std::sync::Arc;
+
+use api_reads::fixture::ModelView;
+use api_reads::ports::StateView;
+use api_reads::standing::Outlet;
+use api_reads::{elections, results};
+use proptest::prelude::*;
+use proptest::test_runner::{RngSeed, TestRunner};
+use serde_json::{Value, json};
+use tally::ids::ContestId;
+use tally::model::Model;
+use tally::region::RegionCode;
+use tally::sample::region;
+
+use self::model::Expected;
+
+const SUBJECTS: [&str; 7] = ["ppwp", "pdpr", "pdpr-1101", "pdpr", "pkwkp-11", "pkwkp", "pdpr-1201"];
+const REGIONS: [&str; 7] = ["0", "11", "1101012001", "0", "1101012002", "1101", "12"];
+
+/// One contest in one region, at one moment of a history.
+pub(super) struct Case {
+    view: Arc<dyn StateView>,
+    id: ContestId,
+    code: RegionCode,
+    expected: Expected,
+}
+
+/// Calls `check` at many moments of seeded histories. All views of a history share a cache, as on a node.
+fn for_each_case(check: impl Fn(Case)) {
+    let visit = |states: Vec<(Model, u64)>| {
+        let cache = Arc::default();
+        for (turn, (model, index)) in states.into_iter().enumerate() {
+            let view = ModelView::new(model.rows().clone(), index, 0, "").with_cache(Arc::clone(&cache));
+            let view: Arc<dyn StateView> = Arc::new(view);
+            // The two strides differ, so that the turns reach every pair of subject and region.
+            let turn = turn + usize::try_from(index).unwrap();
+            for (subject, place) in [(turn, turn / 7), (0, turn)] {
+                let (id, code) =
+                    (ContestId::parse(SUBJECTS[subject % 7]).unwrap(), region(REGIONS[place % 7]));
+                if let Some(expected) = Expected::of(model.rows(), id, code) {
+                    check(Case { view: Arc::clone(&view), id, code, expected });
+                }
+            }
+        }
+        Ok(())
+    };
+    let runner = |cases| {
+        let (rng_seed, failure_persistence) = (RngSeed::Fixed(1), None);
+        TestRunner::new(ProptestConfig {
+            cases,
+            rng_seed,
+            failure_persistence,
+            max_shrink_iters: 0,
+            ..ProptestConfig::default()
+        })
+    };
+    runner(16).run(&histories::steps(), |history| visit(histories::play(&history))).unwrap();
+    let bytes = prop::collection::vec(any::<u8>(), 1_500);
+    runner(4).run(&bytes, |bytes| visit(histories::play_fuzzed(&bytes))).unwrap();
+}
+
+#[test]
+fn every_outlet_agrees_with_the_model() {
+    let seen = RefCell::new(BTreeSet::new());
+    for_each_case(|case| {
+        seen.borrow_mut().extend(case.expected.situations());
+        for outlet in Outlet::ALL {
+            checks::check(*outlet, &case);
+        }
+    });
+    let seen = Vec::from_iter(seen.into_inner());
+    let all = "closed, demo, disqualified, dissolved, held beside counted, leader, partial figure, rehearsal, \
+        turnout by votes, unknown figure, unofficial, voter list of 0";
+    assert_eq!(seen.join(", "), all, "the histories must reach every situation");
+}
+
+/// Prints the kiosk's sheet for each pair of results and contest on standard input.
+const KIOSK: &str = r#"
+import { readFileSync } from "node:fs";
+import { regionSheet } from "./src/web/kiosk/kiosk-sheet.js";
+console.log(JSON.stringify(JSON.parse(readFileSync(0)).map(([body, contest]) => regionSheet(body, contest, []))));
+"#;
+
+#[test]
+#[ignore = "needs node"]
+fn kiosk_agrees_with_the_model() {
+    let cases = RefCell::new((Vec::new(), Vec::new()));
+    for_each_case(|Case { view, id, code, expected }| {
+        let contest = elections::find(&*view, &id).unwrap().unwrap();
+        let body = results::read(&*view, Outlet::Results, &contest, code).unwrap();
+        let options = contest.options.iter();
+        let options = options
+            .map(|one| json!({"id": one.id, "name": one.name, "order": one.order, "party": one.party}));
+        let contest = json!({"id": id.as_str(), "name": contest.name, "options": options.collect::<Value>()});
+        cases.borrow_mut().extend([(json!([body, contest]), expected)]);
+    });
+    let (inputs, expected): (Vec<Value>, Vec<Expected>) = cases.into_inner();
+    let mut node = Command::new("node");
+    node.args(["--input-type=module", "-e", KIOSK]).current_dir(std::env::var("CARGO_MANIFEST_DIR").unwrap());
+    let mut node = node.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    node.stdin.take().unwrap().write_all(Value::from(inputs).to_string().as_bytes()).unwrap();
+    let sheets: Vec<Value> = serde_json::from_slice(&node.wait_with_output().unwrap().stdout).unwrap();
+    assert_eq!(sheets.len(), expected.len());
+    for (sheet, expected) in sheets.iter().zip(&expected) {
+        checks::kiosk(sheet, expected);
+    }
+}

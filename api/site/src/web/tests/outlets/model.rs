@@ -1,0 +1,235 @@
+//! What the outlets must say, computed from the rows of forms, stations and contests.
+//!
+//! Invariant: this module reads no stored sum, and shares no calculation with the code under test.
+
+use std::collections::BTreeMap;
+
+use api_contract::dto::text::grouped;
+use tally::contest::Contest;
+use tally::form::Form;
+use tally::ids::ContestId;
+use tally::model::Rows;
+use tally::region::RegionCode;
+use tally::row::{Row, RowKey};
+use tally::station::TallyState;
+
+/// The label of each figure, and its key in JSON.
+pub(super) const FIGURES: [(&str, &str); 5] = [
+    ("Suara sah", "valid"),
+    ("Suara tidak sah", "invalid"),
+    ("Jumlah suara", "total"),
+    ("Pengguna hak pilih", "turnout"),
+    ("Pemilih dalam DPT", "registered"),
+];
+
+/// A party with its candidates, or a single candidate.
+#[derive(Debug, Default)]
+pub(super) struct Contestant {
+    pub(super) name: String,
+    pub(super) on_forms: u64,
+    pub(super) votes: u64,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Expected {
+    pub(super) stations: u64,
+    pub(super) held: u64,
+    /// The counted forms.
+    pub(super) forms: Vec<Form>,
+    /// By ballot number.
+    pub(super) contestants: BTreeMap<u32, Contestant>,
+    /// The kinds of notice.
+    pub(super) notices: Vec<&'static str>,
+    /// The child regions, by code. Empty for a village.
+    pub(super) children: Vec<(String, Self)>,
+}
+
+fn lies_in(code: &impl ToString, region: RegionCode) -> bool {
+    region == RegionCode::NATION || code.to_string().starts_with(&region.to_string())
+}
+
+pub(super) fn percent(part: u64, whole: u64) -> Option<String> {
+    let hundredths = (part * 20_000 + whole).checked_div(whole * 2)?;
+    Some(format!("{},{:02}%", hundredths / 100, hundredths % 100))
+}
+
+/// The contest with this identifier, or the contests of this election, as far as they reach into the region.
+fn contests(rows: &Rows, id: ContestId, region: RegionCode) -> Vec<&Contest> {
+    let catalog = tally::model::catalog(rows);
+    let is_member =
+        |contest: &Contest| catalog.election(&id).is_some_and(|all| all.constituency(&contest.id).is_some());
+    let overlaps = |area: &RegionCode| lies_in(area, region) || lies_in(&region, *area);
+    let all =
+        rows.values().filter_map(|row| if let Row::Contest(contest) = row { Some(&**contest) } else { None });
+    all.filter(|contest| (contest.id == id || is_member(contest)) && contest.regions.iter().any(overlaps))
+        .collect()
+}
+
+impl Expected {
+    /// `None` if the contest has no result in the region.
+    pub(super) fn of(rows: &Rows, id: ContestId, region: RegionCode) -> Option<Self> {
+        let mut expected = Self::without_children(rows, id, region)?;
+        for key in rows.keys() {
+            if let RowKey::Region(code) = key
+                && code.parent() == Some(region)
+            {
+                let child = Self::without_children(rows, id, *code).filter(|child| !child.has("dissolved"));
+                expected.children.extend(child.map(|child| (code.to_string(), child)));
+            }
+        }
+        Some(expected)
+    }
+
+    fn without_children(rows: &Rows, id: ContestId, region: RegionCode) -> Option<Self> {
+        let contests = contests(rows, id, region);
+        let (Row::Region(place), Row::Ledger(ledger)) =
+            (rows.get(&RowKey::Region(region))?, &rows[&RowKey::Ledger])
+        else {
+            return None;
+        };
+        contests.first()?;
+        let (mut expected, mut is_disqualified) = (Self::default(), false);
+        for contest in &contests {
+            let first = expected.forms.len();
+            expected.add_stations(rows, contest, region);
+            // An election without parties adds up no votes.
+            if contest.id == id || contest.kind == "pdpr" {
+                expected.add_votes(contest, first);
+            }
+            let is_listed =
+                |option: &str| contest.id == id || contest.kind != "pdpr" || !option.contains('-');
+            is_disqualified |= contest.status.disqualified.iter().any(|mark| is_listed(&mark.option));
+        }
+        let notices = [
+            ("unofficial", true),
+            ("demo", ledger.name == "rakit-demo"),
+            ("rehearsal", ledger.master_data.rehearsal.is_some()),
+            ("closed", contests.iter().any(|contest| contest.status.retired)),
+            ("disqualified", is_disqualified),
+            ("dissolved", place.successor.is_some()),
+        ];
+        expected.notices = notices.into_iter().filter(|(_, holds)| *holds).map(|(kind, _)| kind).collect();
+        Some(expected)
+    }
+
+    fn add_stations(&mut self, rows: &Rows, contest: &Contest, region: RegionCode) {
+        for row in rows.values() {
+            let Row::Station(station) = row else { continue };
+            let takes_part = contest.regions.iter().any(|area| lies_in(&station.code, *area));
+            if station.withdrawal.is_some() || !takes_part || !lies_in(&station.code, region) {
+                continue;
+            }
+            self.stations += 1;
+            match rows.get(&RowKey::Tally(contest.id, station.code)) {
+                Some(Row::Tally(tally)) if tally.state == TallyState::Held => self.held += 1,
+                Some(Row::Tally(tally)) => self.forms.push(tally.form.clone()),
+                _ => {}
+            }
+        }
+    }
+
+    /// Adds the votes of the forms from position `first` on. A party keeps the votes of a disqualified candidate.
+    fn add_votes(&mut self, contest: &Contest, first: usize) {
+        for (position, option) in contest.options.iter().enumerate() {
+            let party = contest.options.iter().find(|other| Some(&other.name) == option.party.as_ref());
+            let head = party.unwrap_or(option);
+            let votes: u64 = self.forms[first..].iter().map(|form| u64::from(form.votes[position])).sum();
+            let contestant = self.contestants.entry(head.order).or_default();
+            contestant.name.clone_from(&head.name);
+            contestant.on_forms += votes;
+            if contest.status.disqualified.iter().all(|mark| mark.option != head.id) {
+                contestant.votes += votes;
+            }
+        }
+    }
+
+    pub(super) fn has(&self, notice: &str) -> bool {
+        self.notices.contains(&notice)
+    }
+
+    pub(super) fn counted(&self) -> u64 {
+        self.forms.len().try_into().unwrap()
+    }
+
+    pub(super) fn votes(&self) -> u64 {
+        self.contestants.values().map(|one| one.votes).sum()
+    }
+
+    pub(super) fn leaders(&self) -> Vec<(u32, &Contestant)> {
+        let most = self.contestants.values().map(|one| one.votes).max().unwrap_or(0);
+        self.contestants
+            .iter()
+            .filter(|(_, one)| most > 0 && one.votes == most)
+            .map(|(number, one)| (*number, one))
+            .collect()
+    }
+
+    /// The sum of a figure and the number of forms in it.
+    pub(super) fn figure(&self, key: &str) -> (u64, u64) {
+        let number = |form: &Form| match key {
+            "valid" => form.valid,
+            "invalid" => form.invalid,
+            "total" => form.total,
+            "turnout" => form.voted(),
+            _ => form.voter_list().filter(|voters| *voters > 0),
+        };
+        self.forms
+            .iter()
+            .filter_map(number)
+            .fold((0, 0), |(sum, forms), number| (sum + u64::from(number), forms + 1))
+    }
+
+    /// Whether forms have arrived, but no counted form gives the figure.
+    pub(super) fn is_unknown(&self, key: &str) -> bool {
+        self.figure(key).1 == 0 && self.counted() + self.held > 0
+    }
+
+    /// The numerator, the denominator and the forms of a figure's percentage. With `by_votes`, a form's votes stand in
+    /// for its voters.
+    pub(super) fn share(&self, key: &str, by_votes: bool) -> [u64; 3] {
+        let pair = |form: &Form| {
+            let credible = |count: &u32| *count > 0 || form.votes.iter().all(|votes| *votes == 0);
+            let cast = form.votes_cast().filter(|count| by_votes && credible(count));
+            match key {
+                "invalid" => form.invalid.zip(form.total),
+                "turnout" => form.voted().filter(credible).or(cast).zip(form.voter_list()),
+                _ => None,
+            }
+        };
+        let pairs = self.forms.iter().filter_map(pair).filter(|(_, whole)| *whole > 0);
+        pairs.fold([0; 3], |sum, (part, whole)| {
+            [sum[0] + u64::from(part), sum[1] + u64::from(whole), sum[2] + 1]
+        })
+    }
+
+    /// The share of stations in the sums. The countries are too small for it to round to 0 or 100 %.
+    pub(super) fn progress(&self) -> String {
+        percent(self.counted(), self.stations).unwrap_or_else(|| "\u{2013}".to_owned())
+    }
+
+    pub(super) fn fraction(&self) -> String {
+        format!("{} dari {}", grouped(self.counted()), grouped(self.stations))
+    }
+
+    /// `amount`, followed by the words that name the held forms.
+    pub(super) fn with_held(&self, amount: &str) -> String {
+        let held = if self.held > 0 { format!(" ({} ditahan)", self.held) } else { String::new() };
+        format!("{amount} TPS masuk{held}")
+    }
+
+    /// The situations that this case covers.
+    pub(super) fn situations(&self) -> Vec<&'static str> {
+        let any = |holds: &dyn Fn(&str) -> bool| FIGURES.iter().any(|(_, key)| holds(key));
+        let is_whole = self.forms.iter().all(|form| !form.partial());
+        let situations = [
+            ("held beside counted", self.held > 0 && self.counted() > 0),
+            ("leader", !self.leaders().is_empty()),
+            ("partial figure", any(&|key| (1..self.counted()).contains(&self.figure(key).1))),
+            ("unknown figure", self.votes() > 0 && any(&|key| self.is_unknown(key))),
+            ("turnout by votes", self.share("turnout", true) != self.share("turnout", false)),
+            ("voter list of 0", is_whole && (1..self.counted()).contains(&self.figure("registered").1)),
+        ];
+        let situations = situations.into_iter().filter(|(_, holds)| *holds).map(|(name, _)| name);
+        situations.chain(self.notices.iter().copied()).collect()
+    }
+}

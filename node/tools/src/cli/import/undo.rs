@@ -1,0 +1,148 @@
+//! `rakit import undo`.
+
+use std::io::Write as _;
+use std::time::Duration;
+
+use api_contract::dto::imports::{ImportedForm, UndoStatus};
+use clap::Args;
+use node_client::client::Client;
+use node_client::connection::Connection;
+use node_client::output::{Output, progress};
+use node_import::plan::Plan;
+use node_import::undo::{Undo, UndoSummary, new_id};
+use node_setup::failure::Failure;
+use node_setup::text;
+use serde_json::json;
+use tally::ids::ImportId;
+use tally::station::IMPORT_LEVEL;
+use tokio::time::Instant;
+
+use super::parse_reason;
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct Arguments {
+    /// The identifier that `rakit import tallies` printed
+    /// | Pengenal yang dicetak oleh `rakit import tallies`
+    #[arg(value_name = "ID", value_parser = parse_id)]
+    import: ImportId,
+    /// Why the import is undone; the public can read it
+    /// | Alasan pembatalan; terbaca oleh publik
+    #[arg(long, value_name = "TEXT", required_unless_present = "dry_run", value_parser = parse_reason)]
+    reason: Option<String>,
+    /// Show what would change, and store nothing
+    /// | Menampilkan yang akan berubah, tanpa menyimpan
+    #[arg(long)]
+    dry_run: bool,
+    /// Seconds without any answer before the command gives up
+    /// | Detik tanpa satu pun jawaban sebelum perintah ini menyerah
+    #[arg(long, value_name = "S", default_value_t = 120)]
+    patience: u64,
+    #[command(flatten)]
+    connection: Connection,
+}
+
+fn parse_id(text: &str) -> Result<ImportId, String> {
+    let digits = ImportId::DIGITS;
+    ImportId::parse(&text.trim().to_ascii_lowercase())
+        .ok_or_else(|| text!("harus {digits} angka heksadesimal", "must be {digits} hexadecimal digits"))
+}
+
+/// Chooses the identifier of an import of forms. Prints it at once, also with `--json`, so that an import that is
+/// killed has one too. A dry run has none.
+pub(super) async fn announce(client: &Client, plan: &Plan) -> Result<Option<ImportId>, Failure> {
+    if plan.dry_run {
+        return Ok(None);
+    }
+    let import = new_id(client).await?;
+    let line = import.map_or_else(
+        || {
+            text!(
+                "impor ini tidak dapat dibatalkan: perlu tingkat fitur {IMPORT_LEVEL}",
+                "this import cannot be undone: that needs feature level {IMPORT_LEVEL}"
+            )
+        },
+        |id| {
+            text!(
+                "impor {id}; untuk membatalkannya: rakit import undo {id} --reason TEKS",
+                "import {id}; to undo it: rakit import undo {id} --reason TEXT"
+            )
+        },
+    );
+    // A closed standard error is no reason to stop.
+    drop(writeln!(std::io::stderr(), "{line}"));
+    Ok(import)
+}
+
+pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
+    let &Arguments { import, dry_run, .. } = arguments;
+    let client = arguments.connection.officer_for_master_data(Duration::from_secs(arguments.patience))?;
+    let begun = Instant::now();
+    let undo = Undo::new(&client, import, arguments.reason.clone().filter(|_| !dry_run)).await?;
+    let mut summary = UndoSummary::default();
+    let bar = progress(None);
+    let result = undo.run(&mut summary, &bar).await;
+    bar.finish_and_clear();
+    if summary.forms > 0 {
+        // A later import writes nothing for a row that equals the stored form, so the cluster cannot know of that row.
+        output.warn(&text!(
+            "jika berkas yang benar sudah dimuat sebelum pembatalan, muat lagi sesudahnya: baris yang sama di kedua berkas ikut batal",
+            "if the right file was loaded before the undo, load it again afterwards: rows that are equal in both files are undone too"
+        ));
+        let mut value = json!(summary);
+        value["import"] = json!(import.to_string());
+        value["seconds"] = json!(begun.elapsed().as_secs_f64());
+        if dry_run {
+            value["dry_run"] = json!(true);
+        }
+        output.answer(&value, || words(&summary, dry_run));
+    }
+    result?;
+    match summary.left.iter().filter(|form| form.status != UndoStatus::Changed).count() {
+        0 => Ok(()),
+        count => Err(Failure::failed(text!(
+            "formulir yang belum dapat dibatalkan: {count}. Atasi penyebabnya, lalu jalankan lagi perintah ini",
+            "forms that cannot be undone yet: {count}. Remove the cause, and run this command again"
+        ))),
+    }
+}
+
+fn words(summary: &UndoSummary, dry_run: bool) -> String {
+    let UndoSummary { forms, restored, removed, undone_before, left } = summary;
+    let mut lines: Vec<String> =
+        left.iter().map(|form| format!("{} {}: {}", form.station, form.contest, cause(form))).collect();
+    let left = left.len();
+    lines.push(text!(
+        "formulir dari impor ini: {forms}\nkembali seperti sebelumnya: {restored}\nTPS kembali tanpa formulir: {removed}\nsudah dibatalkan sebelumnya: {undone_before}\ndibiarkan: {left}",
+        "forms of this import: {forms}\nas they were before: {restored}\nstations without a form again: {removed}\nundone earlier: {undone_before}\nleft alone: {left}"
+    ));
+    lines.extend(dry_run.then(|| text!("uji coba: tidak ada yang disimpan", "dry run: nothing was stored")));
+    lines.join("\n")
+}
+
+/// Why a form was left alone.
+fn cause(form: &ImportedForm) -> String {
+    let ImportedForm { event, role, index, .. } = form;
+    match form.status {
+        UndoStatus::Changed => text!(
+            "berubah sesudah impor ({event} oleh {role}, indeks {index})",
+            "changed since the import ({event} by {role}, index {index})"
+        ),
+        UndoStatus::Withdrawn => text!(
+            "TPS ditarik; pulihkan dengan `rakit stations restore`",
+            "the station is withdrawn; restore it with `rakit stations restore`"
+        ),
+        UndoStatus::Closed => text!(
+            "pemilihan ditutup; buka dengan `rakit contests restore`",
+            "the contest is closed; open it with `rakit contests restore`"
+        ),
+        UndoStatus::Forbidden => {
+            text!(
+                "di luar lingkup akun ini; pakai akun lain",
+                "outside this account's scope; use another account"
+            )
+        }
+        UndoStatus::Pending | UndoStatus::Undone => {
+            text!("impor masih berjalan; hentikan dahulu", "the import is still running; stop it first")
+        }
+    }
+}
