@@ -14,7 +14,9 @@ use tally::contest::{Contest, ContestOption, same_name};
 use tally::ids::ContestId;
 
 use super::contest_checks::{as_stored, validate};
-use super::contest_matching::{Matches, Resemblance, by_id, by_name, by_number, numbers, resemblance};
+use super::contest_matching::{
+    Matches, Resemblance, by_id, by_name, by_number, is_placeholder, numbers, resemblance,
+};
 
 /// What the stored votes stay with if the file gives a name another number.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
@@ -162,7 +164,7 @@ fn check_rename(
     follow: Option<VotesFollow>,
 ) -> Result<Option<String>, Failure> {
     let resemblance = resemblance(old, new);
-    if resemblance == Resemblance::Unrelated && follow.is_none() && !old.contains(char::is_numeric) {
+    if resemblance == Resemblance::Unrelated && follow.is_none() && !is_placeholder(old) {
         return Err(Failure::precondition(text!(
             "{id} sudah mempunyai formulir, dan berkas mengganti {old:?} dengan {new:?}. Tidak ada yang disimpan. Tambahkan --votes-follow number jika suaranya memang milik {new:?}",
             "{id} has forms, and the file replaces {old:?} with {new:?}. Nothing was stored. Add --votes-follow number if the votes belong to {new:?}"

@@ -11,6 +11,9 @@ use tally::contest::{ContestOption, same_name};
 const RELATED_MIN: usize = 500;
 /// Two names differ only by a typing error if the longer one has this many thousandths of its pairs in the other.
 const ALIKE_MIN: usize = 800;
+const TITLES: [&str; 9] = ["dr.", "dra.", "drg.", "drs.", "h.", "hj.", "ir.", "kh.", "prof."];
+const PLACEHOLDER_WORDS: &str =
+    "caleg calon candidate kandidat no nomor option partai party pasangan paslon pilihan urut";
 
 /// For each option of the file, the position of its stored option.
 pub(super) type Matches = Vec<Option<usize>>;
@@ -98,9 +101,21 @@ pub(super) fn resemblance(one: &str, other: &str) -> Resemblance {
     }
 }
 
-/// The name without its abbreviations, such as `Hj.` and `S.E.`.
+/// The name without titles such as `Hj.`, and without degrees after a comma. Initials stay: they tell persons apart.
 fn without_titles(name: &str) -> String {
-    name.split([' ', ',']).filter(|word| !word.contains('.')).collect()
+    let (name, rest) = name.split_once(',').unwrap_or((name, ""));
+    let words = name.split(' ').flat_map(|word| word.split_inclusive('.'));
+    let is_title = |word: &&str| TITLES.iter().any(|title| title.eq_ignore_ascii_case(word));
+    let rest = rest.split([' ', ',']).filter(|word| !word.contains('.'));
+    words.filter(|word| !is_title(word)).chain(rest).collect()
+}
+
+/// Whether a name only numbers its option, as `Paslon 1` does.
+pub(super) fn is_placeholder(name: &str) -> bool {
+    let is_generic = |word: &str| {
+        word.chars().all(char::is_numeric) || PLACEHOLDER_WORDS.split(' ').any(|known| known == word)
+    };
+    name.contains(char::is_numeric) && table::normalised(name).split('_').all(is_generic)
 }
 
 /// The pairs of neighbouring letters in a name's words. A word begins and ends with a space.
@@ -122,5 +137,24 @@ impl LetterPairs {
         let common = 1_000 * self.0.intersection(&other.0).count();
         let (own, others) = (self.0.len(), other.0.len());
         (common / own.min(others).max(1), common / own.max(others).max(1))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn titles_keep_a_person_and_initials_do_not() {
+        assert_eq!(resemblance("Budi", "Dr.H. Budi, S.H., M.Si."), Resemblance::Same);
+        for (one, other) in [("A. Rahman", "M. Rahman"), ("Dr.Budi Santoso", "H.Agus Santoso")] {
+            assert_ne!(resemblance(one, other), Resemblance::Same, "{one} and {other}");
+        }
+    }
+
+    #[test]
+    fn numbered_name_of_a_person_is_no_placeholder() {
+        assert!(is_placeholder("Paslon 1") && is_placeholder("Pasangan calon nomor urut 02"));
+        assert!(!is_placeholder("02 Budi") && !is_placeholder("Calon"));
     }
 }

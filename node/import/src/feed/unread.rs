@@ -63,6 +63,8 @@ fn classify(text: &str) -> Option<Name> {
         || words.windows(2).any(|pair| is_ordinal(pair[0]) && is_number(pair[1]));
     // Names such as `id_partai` and `jumlah_calon` are about options, but name none.
     let names_one = has("kosong suara votes") || words.iter().any(|word| is_number(word));
+    let known = || OPTION_WORDS.split_whitespace().chain(OTHER_WORDS.split_whitespace()).chain(["jumlah"]);
+    let names_one = names_one || words.iter().any(|word| known().all(|known| known != *word));
     let is_about_options = has("code id kode surat") || has("jumlah no nomor urut") && !names_one;
     if is_numbered || has(OPTION_WORDS) {
         return (is_numbered || !is_about_options).then_some(Name::Option);
@@ -96,8 +98,9 @@ impl UnreadColumns {
             let step = match cell::count(row.at(suspect.position), row.header().separator) {
                 Ok(None) => 0,
                 Ok(Some(count)) if count <= u64::from(COUNT_MAX) => {
-                    // A column of only 0 and 1 is a flag.
-                    suspect.has_votes |= count > 1 || suspect.name == Name::Option;
+                    // A column of only 0 and 1 is a flag, unless the valid votes include it.
+                    let is_in_sum = count > 0 && valid == Some(votes.saturating_add(count));
+                    suspect.has_votes |= count > 1 || is_in_sum || suspect.name == Name::Option;
                     let is_sum = [votes, votes.saturating_add(invalid.unwrap_or(0))].contains(&count);
                     let step = if is_sum || valid == Some(votes) { 1 } else { -1 };
                     suspect.explained = suspect.explained.saturating_add(if count > 0 { step } else { 0 });

@@ -88,6 +88,7 @@ fn votes_of_an_unknown_option_stop_the_file_unless_the_mapping_leaves_them_out()
         "No. 4",
         "P4",
         "Jumlah Dodi",
+        "Jumlah Paslon Dodi",
         "Suara sah Dodi",
         "Dodi (No. 4)",
         "votes.4",
@@ -106,6 +107,12 @@ fn votes_of_an_unknown_option_stop_the_file_unless_the_mapping_leaves_them_out()
             "{name}"
         );
     }
+}
+
+#[test]
+fn column_of_single_votes_stops_the_file_if_the_valid_votes_include_it() {
+    let text = format!("{OWN},Dodi,suara_sah\n3171011001001,100,20,5,1,126\n3171011001002,90,20,5,0,115\n");
+    assert!(contents(&text, "").unwrap_err().contains("\"Dodi\""));
 }
 
 #[test]
