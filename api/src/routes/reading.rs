@@ -1,6 +1,7 @@
 //! Read endpoints that are the same on the `public` and `officer` listeners.
 
 use std::sync::{Arc, LazyLock};
+use std::time::Duration;
 
 use api_contract::dto::status::Status;
 use api_contract::error::{Code, Problem};
@@ -18,6 +19,9 @@ use tally::station::Station;
 
 use super::params::Params;
 use super::{HandlerState, ViewStamp, attachments, page};
+
+/// How long a read of results waits for its turn. After that it gets 503, and the client retries.
+const RESULTS_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// Maximum uncached reads of results that run at once. After a start, each may scan forms on a blocking thread.
 pub(super) const RESULT_READERS_MAX: usize = 8;
@@ -73,7 +77,9 @@ pub(super) async fn results(
     let view = state.view(options).await?;
     let contest = contest_or_election(view.as_ref(), &contest)?;
     let stamp = ViewStamp::of(view.as_ref());
-    let turn = Arc::clone(&state.api.0.result_readers).acquire_owned().await;
+    let turn = Arc::clone(&state.api.0.result_readers).acquire_owned();
+    let turn =
+        tokio::time::timeout(RESULTS_WAIT_MAX, turn).await.map_err(|_| Problem::new(Code::Overloaded))?;
     let read = tokio::task::spawn_blocking(move || {
         let _turn = turn;
         api_reads::results::read(&*view, Outlet::Results, &contest, code)
