@@ -159,7 +159,10 @@ fn allocation(
         let party = (first.party, parties.get(first.party)?.id.as_str());
         Some(holders::of_party(constituency, &by_option, party, seats))
     };
-    let holders = result.winners.iter().filter(|winner| winner.divisor == 1).filter_map(list).collect();
+    // A contest may be loaded with only the parties' totals. Its lists are then unknown, not short.
+    let has_candidates = !constituency.contest.options.iter().all(ContestOption::is_party);
+    let firsts = result.winners.iter().filter(|winner| has_candidates && winner.divisor == 1);
+    let holders = firsts.filter_map(list).collect();
     let named = |Quotient { party, votes, divisor }: Quotient| {
         Some(SeatQuotient { party: parties.get(party)?.id.clone(), votes, divisor })
     };

@@ -71,3 +71,23 @@ async fn seats_name_their_holders_and_explain_each_open_seat() {
         .shows(0, "/kursi/pdpd/32", "1 kursi belum terisi: seri dengan 10 suara (Senator 1; Senator 5)")
         .await;
 }
+
+#[tokio::test]
+async fn contest_with_only_party_totals_names_no_holders() {
+    let cluster = Cluster::single().await;
+    load(&cluster, &example("calon.csv"), &example("partai.csv")).await;
+    let party = |(order, name): (u32, &str)| json!({"id": order.to_string(), "name": name, "order": order, "party": name});
+    let options: Vec<Value> =
+        (1..).zip(["Partai Melati", "Partai Pinisi", "Partai Tiga"]).map(party).collect();
+    let contest = json!({"id": "pdpr-3201", "name": "DPR", "kind": "pdpr", "regions": ["3273", "3277"], "options": options});
+    let file = cluster.write("contests.json", &json!({"contests": [contest]}).to_string());
+    cluster
+        .rakit_json(&["import", "contests", &file, "--corrections", "--reason", "SK"])
+        .await
+        .expect_code(0);
+    cluster.rakit_json(&["import", "seats", &example("dapil.csv")]).await.expect_code(0);
+    assert_eq!(report(&cluster, "pdpr-3201", BANDUNG, json!({"1": 120, "2": 80, "3": 0})).await, 201);
+    assert_eq!(holders(&cluster, "pdpr/0").await, json!([]));
+    let page = cluster.public(0, "/api/v1/seats/pdpr/0?consistency=linearizable").await.json();
+    assert_eq!(page["constituencies"][0]["winners"].as_array().unwrap().len(), 7);
+}
