@@ -98,7 +98,7 @@ test: runner build-tests ## the store: unit tests, simulation, old data and real
 	$(call run_tests,$(ARGS))
 
 acceptance: build-tests releases servers ## tests with browsers, proxies, scanner, object store, systemd, SMS and the last release
-	$(call run_tests,--ignore-default-filter -E 'binary_id(tests::it) - default() - group(long) - test(/^tidy::/)' $(ARGS))
+	$(call run_tests,--ignore-default-filter -E 'binary_id(tests::it) - default() - group(long) - test(/^tidy::/) | test(kiosk_agrees_with_the_model)' $(ARGS))
 
 # The tests of releases run here again, with one that lacks the newest feature levels.
 long: RELEASES = 0.3.0 newest
