@@ -73,7 +73,7 @@ fn dead(line: &str) -> String {
 }
 
 #[tokio::test]
-async fn swapped_numbers_are_refused_until_a_flag_says_what_votes_follow() {
+async fn swapped_ballot_numbers_are_refused_without_the_votes_follow_flag() {
     for (follow, ani, budi, joko) in [("name", 120, 30, 150), ("number", 30, 120, 50)] {
         let cluster = counted().await;
         let before = standings(&cluster, DPR).await;
@@ -163,7 +163,7 @@ async fn contests_file_that_swaps_names_between_ids_needs_the_flag() {
 }
 
 #[tokio::test]
-async fn candidate_list_changes_only_what_its_files_name() {
+async fn candidate_import_keeps_values_that_its_files_omit() {
     let cluster = counted().await;
     let mut contest = governor(&json!([
         {"id": "1", "name": "Joko - Kiki", "order": 1, "color": "#112233", "party": "Koalisi A"},
