@@ -67,8 +67,8 @@ pub fn open(input: &Input, shape: &Shape) -> Result<Table, Fault> {
                 "; the file looks most like a table for `rakit import {verb}`"
             ),
             None => cause!(
-                "; ganti nama kolom, atau petakan dengan --columns (docs/running/master-data.md)",
-                "; rename the columns, or map them with --columns (docs/running/master-data.md)"
+                "; ganti nama kolom; tallies, regions dan stations juga menerima --columns (docs/running/master-data.md)",
+                "; rename the columns; tallies, regions and stations also take --columns (docs/running/master-data.md)"
             ),
         };
         fault.cause.indonesian.push_str(&hint.indonesian);
