@@ -151,7 +151,7 @@ shake: build simulate servers ## 50 fixed and 16 fresh simulated runs, and four 
 # These enforce latency limits, so they run the `production` program. The released version is built as for tests.
 chaos soak: bin := $(production)
 
-chaos: optimised releases ## every fault on real processes and 200 simulated runs, two hours; ARGS="--seed 2 --dir DIR"
+chaos: optimised releases ## every fault on real processes and 300 simulated runs, two hours; ARGS="--seed 2 --dir DIR"
 	@.ci/setup measure
 	$(MAKE) long RELEASES=all ARGS=releases::
 	$(bin)/rakit-chaos crash --rounds 200 $(ARGS)
@@ -163,9 +163,11 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 	$(bin)/rakit-chaos members
 	$(bin)/rakit-chaos snapshot
 	$(bin)/rakit-chaos snapshot --megabytes 256 --cuts 3
+	$(bin)/rakit-chaos snapshot --megabytes 256 --cuts 3 --round-trip-ms 60
 	$(bin)/rakit-chaos backup
 	$(bin)/rakit-chaos bad-entry
-	for options in '--nodes 3' '--nodes 5' --bucket; do $(bin)/rakit-chaos drill $$options || exit 1; done
+	for options in '--nodes 3' '--nodes 5' --bucket --sites; do $(bin)/rakit-chaos drill $$options || exit 1; done
+	$(bin)/rakit-chaos distance --seconds 60
 	$(bin)/rakit-chaos live bucket --seconds 180
 	$(bin)/rakit-chaos log
 	$(bin)/rakit-chaos sms $(ARGS)
@@ -183,6 +185,7 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 	$(call noticed,$(bin)/rakit-chaos live interruptions --seconds 10 --no-latency-limits --fault 'roll-out interrupted' --inject forgotten-round)
 	$(call noticed,$(bin)/rakit-chaos live side-by-side --seconds 10 --no-latency-limits --other $(other) --inject other-state)
 	$(bin)/rakit-chaos sim --sweep 200
+	$(bin)/rakit-chaos sim --sweep 100 --distances
 	$(bin)/rakit-chaos sim --sweep 200 --rollback --seconds 20
 	$(bin)/rakit-chaos sim --sweep 50 --twice --seconds 20
 	$(bin)/rakit-chaos sim --injected-bugs --seconds 40

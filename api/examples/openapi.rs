@@ -33,6 +33,6 @@ fn format(value: &Value, depth: usize) -> String {
 }
 
 fn main() -> std::io::Result<()> {
-    let document = serde_json::to_value(api_contract::openapi::description())?;
+    let document = api_contract::openapi::description()?;
     writeln!(std::io::stdout(), "{}", format(&document, 0))
 }

@@ -126,6 +126,7 @@ mod tests {
             peer_address: "a".into(),
             officer_url: "o".into(),
             public_url: "u".into(),
+            site: None,
         }
     }
 

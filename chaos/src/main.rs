@@ -13,7 +13,9 @@ mod verbs;
 use std::io::Write as _;
 use std::process::ExitCode;
 
-use chaos_live::{backup, bad_entry, crash, drill, flood, gaps, log, members, scenario, sms, snapshot};
+use chaos_live::{
+    backup, bad_entry, crash, distance, drill, flood, gaps, log, members, scenario, sms, snapshot,
+};
 use clap::{Parser, Subcommand};
 
 use output::{print, print_stderr};
@@ -48,6 +50,8 @@ enum Verb {
     BadEntry(bad_entry::Plan),
     /// Use every feature, and follow each runbook under load; all users must be able to keep working.
     Drill(drill::Plan),
+    /// Put delay, jitter and loss between three nodes; they must hold no election, idle or under load.
+    Distance(distance::Plan),
     /// Inject bugs into the transparency log; witnesses and `rakit verify` must notice each.
     Log(log::Plan),
     /// Send forms through a faulty SMS network and kill the gateways; each form must count once.
@@ -82,6 +86,9 @@ fn main() -> ExitCode {
         }
         Verb::Drill(plan) => {
             code_of(&plan.common.rakit().and_then(|rakit| drill::run(&plan, rakit, &mut print_stderr)))
+        }
+        Verb::Distance(plan) => {
+            code_of(&plan.common.rakit().and_then(|rakit| distance::run(&plan, rakit, &mut print_stderr)))
         }
         Verb::Log(plan) => code_of(&play(&plan, &plan.common, log::run)),
         Verb::Sms(plan) => code_of(&play(&plan, &plan.common, sms::run)),

@@ -128,9 +128,11 @@ fn is_client_entry(entry: &RaftEntry) -> bool {
 /// Whether space limits apply to this principal. System and operator writes are exempt, because they may free space.
 const fn is_client(principal: Principal) -> bool {
     match principal {
-        Principal::Session { .. } | Principal::Import { .. } | Principal::Sms { .. } | Principal::Public => {
-            true
-        }
+        Principal::Session { .. }
+        | Principal::Import { .. }
+        | Principal::Resend { .. }
+        | Principal::Sms { .. }
+        | Principal::Public => true,
         Principal::System | Principal::Operator => false,
     }
 }

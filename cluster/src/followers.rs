@@ -1,8 +1,7 @@
 //! Tracks when each voter last acknowledged this node as leader.
 //!
 //! Invariant: the time recorded for an acknowledgement is the time when the heartbeat was sent, never later. openraft's
-//! own time of the last quorum acknowledgement is not used: it misses late heartbeat responses, and openraft can match
-//! a response to the wrong append (see `read::confirmation`).
+//! own time of the last quorum acknowledgement is not used, because it is too late (see `rpc::heartbeats`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,12 +10,27 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::runtime::{self, Instant};
+use crate::types::RaftLogId;
+
+/// A peer's answer to this node's request for its vote.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Ballot {
+    pub(crate) term: u64,
+    /// When the request was sent, if the peer granted it.
+    pub(crate) granted_at: Option<Instant>,
+    /// The peer's last entry. It is taken by the first response to an append.
+    pub(crate) last: Option<RaftLogId>,
+}
 
 /// The latest acknowledged heartbeat of each peer.
 #[derive(Debug, Default)]
 pub(crate) struct Followers {
     /// Maps each peer's id to the term and send time of its latest acknowledged heartbeat.
     acknowledged: Mutex<BTreeMap<u64, (u64, Instant)>>,
+    /// Each peer's latest ballot.
+    ballots: Mutex<BTreeMap<u64, Ballot>>,
+    /// The voters of each active configuration, as of the last heartbeat interval.
+    configurations: Mutex<Vec<BTreeSet<u64>>>,
     change: Notify,
 }
 
@@ -30,6 +44,22 @@ impl Followers {
         self.change.notify_one();
     }
 
+    pub(crate) fn record_ballot(&self, peer: u64, ballot: Ballot) {
+        self.ballots.lock().insert(peer, ballot);
+    }
+
+    /// Whether `peer` acknowledged a heartbeat of `term`, or granted its vote, that was asked for within `timeout`.
+    pub(crate) fn follows(&self, peer: u64, term: u64, timeout: Duration) -> bool {
+        let heartbeat = self.acknowledged.lock().get(&peer).copied();
+        let vote = self.ballots.lock().get(&peer).and_then(|ballot| Some((ballot.term, ballot.granted_at?)));
+        heartbeat.into_iter().chain(vote).any(|(then, at)| then == term && runtime::since(at) < timeout)
+    }
+
+    /// The last entry that `peer` had in the election of `term`. Only the first call returns it.
+    pub(crate) fn take_last_entry(&self, peer: u64, term: u64) -> Option<RaftLogId> {
+        self.ballots.lock().get_mut(&peer).filter(|ballot| ballot.term == term)?.last.take()
+    }
+
     /// Waits for a peer's acknowledgement. Returns at once if one has arrived since the last call.
     pub(crate) async fn changed(&self) {
         self.change.notified().await;
@@ -41,6 +71,15 @@ impl Followers {
         let recent =
             acknowledged.iter().filter(|(_, (then, at))| *then == term && runtime::since(*at) <= timeout);
         recent.map(|(voter, _)| *voter).collect()
+    }
+
+    pub(crate) fn set_configurations(&self, configurations: &[BTreeSet<u64>]) {
+        configurations.clone_into(&mut self.configurations.lock());
+    }
+
+    /// Like [`Self::majority_at`], for the configurations that were set last.
+    pub(crate) fn current_majority_at(&self, myself: u64, term: u64) -> Option<Instant> {
+        self.majority_at(myself, term, &self.configurations.lock())
     }
 
     /// The latest time at which a majority of each configuration acknowledged this node as the leader of `term`.

@@ -45,6 +45,6 @@ pub(crate) enum Change {
     },
     /// Change a member's addresses. Id, role and incarnation stay.
     Move(Member),
-    /// Transfer leadership to the given voter. `None` selects the eligible voter with the longest log.
+    /// Transfer leadership to the given voter. `None` selects an eligible voter by site, then by log length.
     Transfer(Option<NodeId>),
 }

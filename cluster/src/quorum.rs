@@ -17,16 +17,16 @@ pub(crate) fn missing_for_quorum(voters: &BTreeSet<u64>, alive: &BTreeSet<u64>) 
     quorum.checked_sub(live).filter(|missing| *missing > 0)
 }
 
-/// The best next leader: the live voter, other than this node, with the longest log. The lowest id breaks ties.
-pub(crate) fn successor(
+/// The best next leader: the live voter, other than this node, with the highest `merit`. The lowest id breaks ties.
+pub(crate) fn successor<M: Ord>(
     voters: &BTreeSet<u64>,
     alive: &BTreeSet<u64>,
     myself: u64,
-    matched: impl Fn(u64) -> Option<u64>,
+    merit: impl Fn(u64) -> Option<M>,
 ) -> Option<u64> {
     let candidates = voters.intersection(alive).copied().filter(|id| *id != myself);
     candidates
-        .filter_map(|id| matched(id).map(|index| (index, std::cmp::Reverse(id))))
+        .filter_map(|id| merit(id).map(|merit| (merit, std::cmp::Reverse(id))))
         .max()
         .map(|(_, std::cmp::Reverse(id))| id)
 }
@@ -74,6 +74,6 @@ mod tests {
         assert_eq!(successor(&voters, &alive, 1, matched), Some(2));
         assert_eq!(successor(&voters, &alive, 2, matched), Some(1));
         assert_eq!(successor(&voters, &BTreeSet::from([1]), 1, matched), None);
-        assert_eq!(successor(&voters, &alive, 1, |_| None), None);
+        assert_eq!(successor(&voters, &alive, 1, |_| None::<u64>), None);
     }
 }

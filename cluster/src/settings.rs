@@ -76,8 +76,9 @@ pub struct Settings {
     pub epoch: u64,
     pub incarnation: [u8; 16],
     pub edge: bool,
-    /// Raft timers. The node switches to slower ones if its disk or peers are too slow for these.
+    /// The shortest Raft timers. The node extends them if its disk or peers are too slow for these.
     pub timers: Timers,
+    /// The flush time that is assumed until the log has been flushed a few times.
     pub slowest_flush: Option<std::time::Duration>,
     /// Release this binary belongs to, shown to peers.
     pub release: String,
@@ -139,11 +140,14 @@ pub const BYTES_IN_FLIGHT_MAX: usize = 64 * 1024 * 1024;
 /// New proposals are refused while more than this many entries are committed but not yet applied.
 pub const APPLY_LAG_ENTRIES_MAX: u64 = 5_000;
 pub const APPEND_BYTES_MAX: usize = 1024 * 1024;
-/// Maximum number of appends in flight to one peer.
+/// The bytes in flight to one peer are limited to those of this many full appends.
 pub const APPENDS_IN_FLIGHT_MAX: usize = 4;
-/// Maximum time that a proposal waits for the previous group and the commit delay, in milliseconds. On a slow
-/// network the wait times out, so several groups are in flight at once.
+/// Maximum number of unanswered frames on a stream of appends or forwarded writes. Small frames reach it first.
+pub const FRAMES_IN_FLIGHT_MAX: usize = 256;
+/// Maximum time that a proposal waits for the previous group and the commit delay, in milliseconds.
 pub const GROUP_WAIT_MS_MAX: u64 = 10;
+/// From this feature level on, every leader works on [`FRAMES_IN_FLIGHT_MAX`] groups of forwarded writes at once.
+pub const FORWARD_WINDOW_LEVEL: u32 = 10;
 /// From this feature level on, followers forward writes over one stream.
 pub const FORWARD_STREAM_LEVEL: u32 = 6;
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;
@@ -158,10 +162,6 @@ pub const EDGES_MAX: usize = 16;
 pub const ATTACHMENT_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// Maximum number of attachment bytes that one request transfers between nodes.
 pub const ATTACHMENT_PART_BYTES: usize = 256 * 1024;
-/// Maximum number of concurrent foreground attachment fetches. A fetch is foreground if a caller waits for it.
-pub const ATTACHMENT_FETCHES_MAX: usize = 4;
-/// Maximum number of concurrent background fetches of attachments.
-pub const ATTACHMENT_PULLS_MAX: usize = 2;
 /// Maximum number of attachment reads that this node serves to its peers concurrently.
 pub const ATTACHMENT_ANSWERS_MAX: usize = 8;
 /// Maximum number of attachment ids in one request.

@@ -41,6 +41,9 @@ pub struct MemberStatus {
     pub lost_index: Option<u64>,
     /// The member's clock minus this node's clock, in milliseconds, as of the member's last report.
     pub clock_offset_ms: Option<i64>,
+    pub site: Option<String>,
+    /// The smoothed round trip from this node. `None` for this node, and until it is measured.
+    pub round_trip: Option<std::time::Duration>,
 }
 
 /// The cluster as this node sees it.

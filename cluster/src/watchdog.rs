@@ -64,10 +64,10 @@ impl<E: Engine> Watchdog<E> {
         Self { raft, node, admission, transfer }
     }
 
-    /// Starts the watchdog thread (a task in the simulator). `election_max_ms` must be the configured value. A node
-    /// with a slow disk raises its election timeout at startup, and the raised value would let that disk stall for
-    /// longer.
-    pub(crate) fn spawn(self, election_max_ms: u64) -> io::Result<()> {
+    /// Starts the watchdog thread (a task in the simulator).
+    pub(crate) fn spawn(self) -> io::Result<()> {
+        // The extended timeout would let a slow disk stall for longer.
+        let election_max_ms = self.node.settings().timers.election_max_ms;
         if self.node.settings().apply_inline {
             runtime::spawn(async move {
                 let mut before = Step::Fine;

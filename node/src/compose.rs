@@ -155,6 +155,7 @@ pub fn start(
 ) -> Result<RunningNode, Failure> {
     let ops_is_local = bound.ops_is_local();
     let founding = Founding::load(&settings.node.data)?;
+    let first_sites = node_setup::sites::load(&settings.node.data)?;
     let name = tls.now().name;
     // Uploads need scratch space, so open it before serving.
     let scratch = Arc::new(ScratchFolder::open(&settings.node.data)?);
@@ -207,6 +208,11 @@ pub fn start(
         let data = settings.node.data.clone();
         let found = move |cluster| duties::found_cluster(cluster, founding.clone(), data.clone());
         runtimes.raft.spawn(supervise("founding", cluster.clone(), found));
+    }
+    if let Some(first) = first_sites {
+        let data = settings.node.data.clone();
+        let record = move |cluster| duties::record_sites(cluster, first.clone(), data.clone());
+        runtimes.raft.spawn(supervise("sites", cluster.clone(), record));
     }
     let listeners = Listeners {
         settings,

@@ -8,6 +8,7 @@ use std::time::Duration;
 use cluster::{Cluster, Member, MemberRole, Reminders};
 use node_setup::founding::Founding;
 use node_setup::preflight;
+use node_setup::sites::{self, FirstSites};
 use node_setup::tls::identity::cluster_from_hex;
 use node_setup::tls::live::{LiveTls, POLL_INTERVAL};
 use node_setup::tls::validity::{self, WARNING_DAYS};
@@ -18,6 +19,7 @@ use tally::ids::NodeId;
 use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
 use tally::region::RegionCode;
+use tally::sites::{SITES_LEVEL, SitesChange};
 
 const FOUNDING_PAUSE: Duration = Duration::from_millis(200);
 /// Timeout of each `wait_ready` call during recovery. After a timeout, the node waits again.
@@ -117,6 +119,36 @@ pub(crate) async fn found_cluster(cluster: Cluster<RocksEngine>, plan: Founding,
         }
         tokio::time::sleep(FOUNDING_PAUSE).await;
     }
+}
+
+/// Writes the sites of `rakit init` or `rakit restore` to the log, as soon as the feature level allows that. Then
+/// removes them from the data directory.
+pub(crate) async fn record_sites(cluster: Cluster<RocksEngine>, first: FirstSites, data: PathBuf) {
+    let reminders = Reminders::default();
+    while cluster.failure().is_none() {
+        if cluster.view().ledger().is_ok_and(|ledger| ledger.level >= SITES_LEVEL) {
+            match record_sites_once(&cluster, &first).await {
+                Ok(()) => {
+                    if let Err(error) = sites::finished(&data) {
+                        tracing::warn!(%error, "the file with the first sites could not be removed");
+                    }
+                    return;
+                }
+                Err(error) if reminders.due(()) => tracing::info!(error, "the sites are not recorded yet"),
+                Err(_) => {}
+            }
+        }
+        tokio::time::sleep(FOUNDING_PAUSE).await;
+    }
+}
+
+/// Skips members that have a site already, so that a repetition never undoes an operator's change.
+async fn record_sites_once(cluster: &Cluster<RocksEngine>, first: &FirstSites) -> Result<(), String> {
+    cluster.read(cluster::ReadMode::Linearizable, None).await.map_err(|error| error.to_string())?;
+    let without_site = cluster.status().members.into_iter().filter(|status| status.site.is_none());
+    let ids = without_site.map(|status| status.member.id);
+    let nodes = ids.filter_map(|id| Some((id, Some(first.get(&id.0)?.clone())))).collect();
+    cluster.set_sites(SitesChange { nodes, preferred: None }).await.map_err(|error| error.to_string())
 }
 
 /// The members of the founding plan, all as voters.

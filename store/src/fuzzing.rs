@@ -10,7 +10,7 @@ use std::fmt::Debug;
 use bytes::Bytes;
 use tally::model::Model;
 
-use crate::backup::BackupManifest;
+use crate::backup::{BackupManifest, LogBatch};
 use crate::codec::{self, CodecError, framed};
 use crate::entry::{LogEntry, LogId, Payload};
 use crate::snapshot::Manifest;
@@ -23,6 +23,7 @@ const META: u8 = 0x41;
 const MANIFEST: u8 = 0x51;
 const ATTACHMENT: u8 = 0x61;
 const BACKUP: u8 = 0x62;
+const LOG_BATCH: u8 = 0x63;
 
 /// If the frame decodes, its value must survive a round trip.
 fn round_trip<T: Debug + PartialEq, F: AsRef<[u8]>>(
@@ -76,6 +77,7 @@ pub fn records(data: &[u8]) {
         )),
         b'S' => manifest(body),
         b'B' => backup(body),
+        b'L' => log_batch(body),
         b'e' => entry(body),
         b'k' => other_keys(body),
         b'p' => pointer(body),
@@ -96,6 +98,14 @@ fn backup(body: &[u8]) {
     let inside = |name: &str| !name.is_empty() && !name.contains('/') && name != "." && name != "..";
     assert!(inside(&manifest.id) && manifest.objects.iter().all(|object| inside(&object.name)));
     assert!(manifest.objects.iter().all(|object| manifest.object(&object.sha256).is_some()));
+}
+
+fn log_batch(body: &[u8]) {
+    let Some(batch) = round_trip(&framed(LOG_BATCH, body), LogBatch::decode, LogBatch::encode) else {
+        return;
+    };
+    let last = batch.last();
+    assert_eq!((batch.link(last.id.index), batch.link(last.id.index + 1)), (Some(last), None));
 }
 
 /// Fuzzes the log entry codec. `body` holds an index, term, kind and payload. An entry has exactly one encoding.

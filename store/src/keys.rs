@@ -88,15 +88,19 @@ const SIGNATURES: u8 = 0x2a;
 const STORAGE: u8 = 0x2b;
 /// This key family is used from feature level 10 on.
 const IMPORT: u8 = 0x2c;
+/// This key family is used from feature level 10 on.
+const SITES: u8 = 0x2d;
+/// This key family is used from feature level 10 on.
+const RESENT: u8 = 0x2e;
 
 /// The length in bytes of the keys in a key family. `None` for user name keys, whose length varies.
 const fn length(family: u8) -> Option<usize> {
     const CODE: usize = 8;
     const REGION_CODE: usize = 1 + CODE;
     match family {
-        LEDGER | LOG | SIGNATURES | STORAGE => Some(1),
+        LEDGER | LOG | SIGNATURES | STORAGE | SITES => Some(1),
         REGION | LOG_NODE => Some(1 + REGION_CODE),
-        STATION | ACCOUNT | REQUEST_QUEUE | EPOCH | NODE => Some(1 + CODE),
+        STATION | ACCOUNT | REQUEST_QUEUE | EPOCH | NODE | RESENT => Some(1 + CODE),
         CONTEST | SEAT_PLAN => Some(1 + CONTEST_ID_BYTES_MAX),
         SESSION | IMPORT => Some(1 + 16),
         TALLY | COMPLAINTS | SET_ASIDE => Some(1 + CONTEST_ID_BYTES_MAX + CODE),
@@ -210,6 +214,7 @@ pub(crate) fn row(key: &RowKey) -> Vec<u8> {
             Key::of(AUDIT).number(*index).with(&item.to_be_bytes()).with(&number.to_be_bytes())
         }
         RowKey::Epoch(epoch) => Key::of(EPOCH).number(*epoch),
+        RowKey::Resent(epoch) => Key::of(RESENT).number(*epoch),
         RowKey::EarlierResult(contest, region) => {
             Key::of(EARLIER_RESULT).with(contest.bytes()).region(*region)
         }
@@ -224,6 +229,7 @@ pub(crate) fn row(key: &RowKey) -> Vec<u8> {
         RowKey::LogNode(level, position) => Key::of(LOG_NODE).with(&[*level]).number(*position),
         RowKey::Signatures => Key::of(SIGNATURES),
         RowKey::Storage => Key::of(STORAGE),
+        RowKey::Sites => Key::of(SITES),
         RowKey::Import(import, index) => Key::of(IMPORT).with(&import.0).number(*index),
         RowKey::Node(node) => Key::of(NODE).number(node.0),
         RowKey::Complaint(contest, station, number) => {
@@ -301,6 +307,7 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
             u32::from_be_bytes(parts.take()?),
         ),
         EPOCH => RowKey::Epoch(parts.number()?),
+        RESENT => RowKey::Resent(parts.number()?),
         EARLIER_RESULT => RowKey::EarlierResult(parts.contest()?, parts.region()?),
         SEAT_PLAN => RowKey::SeatPlan(parts.contest()?),
         AMENDMENT => RowKey::Amendment(parts.subject()?, parts.number()?, u16::from_be_bytes(parts.take()?)),
@@ -309,6 +316,7 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
         LOG_NODE => RowKey::LogNode(u8::from_be_bytes(parts.take()?), parts.number()?),
         SIGNATURES => RowKey::Signatures,
         STORAGE => RowKey::Storage,
+        SITES => RowKey::Sites,
         IMPORT => RowKey::Import(ImportId(parts.take()?), parts.number()?),
         NODE => RowKey::Node(NodeId(parts.number()?)),
         COMPLAINT => RowKey::Complaint(parts.contest()?, parts.station()?, u32::from_be_bytes(parts.take()?)),
@@ -318,10 +326,11 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
 }
 
 /// Whether a row counts as content: data that restore and recovery leave unchanged. All rows do, except the ledger,
-/// sessions, epoch records, the records of each node's release, and the transparency log.
+/// sessions, epoch records, the records of each node's release and site, and the transparency log.
 pub(crate) fn is_content(key: &[u8]) -> bool {
-    key.first()
-        .is_some_and(|family| ![LEDGER, SESSION, EPOCH, NODE, LOG, LOG_NODE, SIGNATURES].contains(family))
+    key.first().is_some_and(|family| {
+        ![LEDGER, SESSION, EPOCH, NODE, LOG, LOG_NODE, SIGNATURES, SITES].contains(family)
+    })
 }
 
 /// Whether the row is the current form of a station.
@@ -376,6 +385,8 @@ mod tests {
             RowKey::Signatures,
             RowKey::Storage,
             RowKey::Import(ImportId([5; 8]), 70),
+            RowKey::Sites,
+            RowKey::Resent(2),
         ]
     }
 

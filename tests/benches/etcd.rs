@@ -1,5 +1,5 @@
-//! The etcd side of the benchmarks: writers that send `Put` requests over gRPC, and a reader for the etcd members'
-//! flush counters.
+//! The etcd side of the benchmarks: clients that send `Put` and `Range` requests over gRPC, and a reader for the etcd
+//! members' flush counters.
 
 use kit::etcd::{Etcd, MEMBERS};
 use tests::client::{send, trusting};
@@ -44,9 +44,13 @@ fn put_frame(key: &str, value: &[u8]) -> Vec<u8> {
     let mut message = Vec::with_capacity(value.len() + key.len() + 16);
     field(1, key.as_bytes(), &mut message);
     field(2, value, &mut message);
+    frame(&message)
+}
+
+fn frame(message: &[u8]) -> Vec<u8> {
     let mut frame = vec![0];
     frame.extend_from_slice(&u32::try_from(message.len()).expect("a small message").to_be_bytes());
-    frame.extend_from_slice(&message);
+    frame.extend_from_slice(message);
     frame
 }
 
@@ -54,16 +58,22 @@ impl Writer for PutWriter<'_> {
     async fn write(&mut self) -> Result<u32, String> {
         let station = self.share.scattered();
         let body = put_frame(&format!("tally/ppwp/{}", station.code), station.form().as_bytes());
-        let headers = [("content-type", "application/grpc"), ("te", "trailers")];
-        let request =
-            Request { method: "POST", path: "/etcdserverpb.KV/Put", headers: &headers, body: &body };
-        // If etcd refuses the put, its gRPC response has only trailers and an empty body.
-        if self.connection.send(&request).await?.is_empty() {
-            Err("etcd refused a put".to_owned())
-        } else {
-            Ok(1)
-        }
+        call(&mut self.connection, "/etcdserverpb.KV/Put", &body).await
     }
+}
+
+/// Reads one key. etcd's reads are linearizable by default.
+pub(crate) async fn read(connection: &mut Connection) -> Result<u32, String> {
+    let mut message = Vec::new();
+    field(1, b"tally/ppwp", &mut message);
+    call(connection, "/etcdserverpb.KV/Range", &frame(&message)).await
+}
+
+async fn call(connection: &mut Connection, path: &str, body: &[u8]) -> Result<u32, String> {
+    let headers = [("content-type", "application/grpc"), ("te", "trailers")];
+    let request = Request { method: "POST", path, headers: &headers, body };
+    // If etcd refuses the request, its gRPC response has only trailers and an empty body.
+    if connection.send(&request).await?.is_empty() { Err(format!("etcd refused {path}")) } else { Ok(1) }
 }
 
 #[cfg(test)]

@@ -30,6 +30,7 @@ mod photos;
 mod postgres;
 mod report;
 mod servers;
+mod sites;
 mod slow_phones;
 mod wire;
 mod writes;
@@ -58,9 +59,18 @@ struct Arguments {
     #[arg(long, default_value_os_t = std::env::temp_dir())]
     dir: PathBuf,
     /// Parts to run. The default is disk, writes and pages; the others are writes-journal, photos, many-photos,
-    /// intake, forms, logins, flood, country and election
+    /// intake, forms, logins, flood, country, election and sites
     #[arg(long, value_delimiter = ',', default_value = "disk,writes,pages")]
     only: Vec<String>,
+    /// For the sites part: round trips between the nodes; 0 runs without a proxy
+    #[arg(long, value_delimiter = ',', default_value = "30,60", value_name = "MS", value_parser = clap::value_parser!(u64).range(..=1_000))]
+    round_trip_ms: Vec<u64>,
+    /// For the sites part: measure only these rows
+    #[arg(long, value_delimiter = ',', value_name = "NAME")]
+    row: Vec<sites::Figure>,
+    /// For the sites part: leader failures of each kind in a round
+    #[arg(long, default_value_t = 3, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    kills: u32,
     /// For the forms and election parts: forms sent per second
     #[arg(long, default_value_t = 500, value_name = "N")]
     forms: u32,
@@ -134,6 +144,9 @@ async fn main() {
     if wanted("writes-journal") {
         let disk = disk::JournaledDisk::mount(&arguments.dir);
         writes::measure("writes-journal", &disk.path(), &arguments, &mut report).await;
+    }
+    if wanted("sites") {
+        Box::pin(sites::measure(&arguments, &mut report)).await;
     }
     if wanted("pages") {
         for tls in [false, true] {

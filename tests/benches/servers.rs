@@ -4,6 +4,7 @@ use std::path::Path;
 
 use kit::country::CONTEST;
 use kit::form;
+use kit::links::Distance;
 use reqwest::{Client, Method};
 use serde_json::Value;
 use tests::client::{Officer, send, trusting};
@@ -46,7 +47,12 @@ impl Rakit {
 
     /// Like [`Self::start`], with these villages and their station counts.
     pub(crate) async fn start_with_villages(folder: &Path, villages: &[(String, u32)]) -> Self {
-        Self::with_settings(folder, villages, false, Vec::new()).await
+        Self::load(Cluster::with_settings(folder, 3, Vec::new()).await, villages, false).await
+    }
+
+    /// Like [`Self::start_with_villages`], with a distance between the nodes.
+    pub(crate) async fn start_distant(folder: &Path, villages: &[(String, u32)], distance: Distance) -> Self {
+        Self::load(Cluster::distant(folder, distance).await, villages, false).await
     }
 
     /// Starts three nodes with one public thread each, to match nginx's single worker. `tls` enables TLS on `public`.
@@ -55,16 +61,10 @@ impl Rakit {
             ("RAKIT_TLS_PUBLIC".to_owned(), tls.to_string()),
             ("RAKIT_LIMITS_PUBLIC_THREADS".to_owned(), "1".to_owned()),
         ];
-        Self::with_settings(folder, &villages(), tls, settings).await
+        Self::load(Cluster::with_settings(folder, 3, settings).await, &villages(), tls).await
     }
 
-    async fn with_settings(
-        folder: &Path,
-        villages: &[(String, u32)],
-        tls: bool,
-        settings: Vec<(String, String)>,
-    ) -> Self {
-        let cluster = Cluster::with_settings(folder, 3, settings).await;
+    async fn load(cluster: Cluster, villages: &[(String, u32)], tls: bool) -> Self {
         let wide = WIDE.into_iter().flat_map(|(district, villages)| {
             (1..=villages).map(move |village| (format!("{district}{village:04}"), 1))
         });

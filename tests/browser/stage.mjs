@@ -14,7 +14,7 @@ import { closeReaders, Reader } from "./reader.mjs";
 
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
 
-/** Sends a request to the parent process: {kill: node}, {start: node}, or {sms: texts, from}. */
+/** Sends a request to the parent process: {kill: node}, {start: node}, {backup}, {restore: name}, or {sms: texts, from}. */
 async function ask(what) {
   process.stdout.write(`${JSON.stringify(what)}\n`);
   const { value, done } = await lines.next();
@@ -58,13 +58,18 @@ export class Stage {
   static async of(settings) {
     const stage = new Stage();
     Object.assign(stage, settings);
-    stage.authority = readFileSync(settings.authority);
-    stage.addresses = settings.officers.map((url) => ({ host: new URL(url).hostname, port: Number(new URL(url).port) }));
+    stage.connect(settings);
     stage.spki = (await Promise.all(stage.addresses.map((address) => keyOfNode(address, stage.authority)))).join(",");
     stage.door = await Door.before(stage.addresses, settings.doorPort);
     stage.phones = [];
-    stage.tokens = new Map();
     return stage;
+  }
+
+  /** Directs calls to the cluster with these nodes. */
+  connect({ authority, officers }) {
+    this.authority = readFileSync(authority);
+    this.addresses = officers.map((url) => ({ host: new URL(url).hostname, port: Number(new URL(url).port) }));
+    this.tokens = new Map();
   }
 
   profile() {
@@ -160,6 +165,16 @@ export class Stage {
 
   start(node) {
     return ask({ start: node });
+  }
+
+  backup() {
+    return ask({ backup: true });
+  }
+
+  /** Kills all nodes, and puts a cluster from the backup behind the load balancer. */
+  async restore(name) {
+    this.connect(await ask({ restore: name }));
+    this.door.addresses = this.addresses;
   }
 
   /** Delivers texts to the gateway's modem, and returns the answer that the modem sends back. */

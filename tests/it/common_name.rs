@@ -17,7 +17,7 @@ const VILLAGE: &str = "3101011001";
 
 /// Creates a root CA (`root.pem`), an intermediate CA (`issuer.pem`), and a certificate chain and key for `localhost`
 /// (`chain.pem`, `site.key`).
-async fn public_authority(folder: &Path) {
+pub(crate) async fn public_authority(folder: &Path) {
     let script = "set -e; new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30'
         [ -e root.pem ] || $new -subj /CN=root -keyout root.key -out root.pem
         [ -e issuer.pem ] || $new -subj /CN=issuer -keyout issuer.key -out issuer.pem -CA root.pem -CAkey root.key
@@ -27,7 +27,7 @@ async fn public_authority(folder: &Path) {
     run(Command::new("sh").args(["-c", script]).current_dir(folder)).await.expect_code(0);
 }
 
-fn settings(folder: &Path, url: &str) -> Vec<(String, String)> {
+pub(crate) fn settings(folder: &Path, url: &str) -> Vec<(String, String)> {
     let file = |name: &str| folder.join(name).display().to_string();
     let values = [("URL", url.to_owned()), ("CERTIFICATE", file("chain.pem")), ("KEY", file("site.key"))];
     values.map(|(key, value)| (format!("RAKIT_TLS_COMMON_{key}"), value)).into()

@@ -83,6 +83,7 @@ async fn demo_loses_no_form_despite_injected_faults() {
     let output = fs::read_to_string(&demo.output).unwrap();
     // The 602 forms are 600 first reports and two corrections of misread forms.
     for line in [
+        "is lost: kill -9 for node-",
         "2 of 3 nodes run",
         "new leader: node-",
         "3 of 3 nodes run",

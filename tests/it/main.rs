@@ -43,6 +43,7 @@ mod scenarios;
 mod secrets;
 mod sim;
 mod site;
+mod sites;
 mod sms;
 mod stored_data;
 mod tidy;

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use tests::client::send;
 use tests::cluster::Cluster;
 use tests::files::text;
+use tests::follower::Follower;
 use tests::program::{chaos, path_of, rakit, run};
 use tests::releases;
 use tests::wait;
@@ -140,4 +141,31 @@ async fn node_without_dry_runs_takes_imports_and_refuses_the_flag() {
     let refused = cluster.rakit_json(&[&import[..], &["--dry-run"]].concat()).await.expect_code(5);
     assert!(refused.stderr.contains("0.5.0"), "{refused:?}");
     assert_eq!(cluster.rakit_json(&import).await.expect_code(0).json()["created"], 1);
+}
+
+#[tokio::test]
+#[ignore = "needs an earlier release"]
+async fn follower_takes_only_full_backups_until_a_node_serves_its_log() {
+    let release = releases::newest_below(10);
+    let mut cluster = Cluster::with_register_at(release.level).await;
+    cluster.kill_all().await;
+    for node in 0..3 {
+        cluster.start_as(node, &release.program());
+    }
+    cluster.all_ready().await;
+    let dir = cluster.folder().join("backups");
+    let follower = Follower::start(&cluster, text(&dir), &[]);
+    follower.prints("only full backups are taken").await;
+    follower.prints("\"event\":\"backup\"").await;
+    let index = cluster.admin(0).await.report(&country::stations()[0], [3, 2, 1], 0).await;
+    cluster.kill(2).await;
+    cluster.restart(2).await;
+    follower.stores(index).await;
+    let verified = rakit(["backup", "verify", text(&dir), "--json"]).await.expect_code(0).json();
+    assert!(verified["forms"] == 1 && verified["hashes_checked"].as_u64() > Some(0), "{verified}");
+    drop(follower);
+    cluster.rakit(&["backup", "unfollow"]).await.expect_code(0);
+    // The earlier release still reads the full backup.
+    let old = run(Command::new(release.program()).args(["backup", "verify", text(&dir), "--json"])).await;
+    assert_eq!(old.expect_code(0).json()["forms"], 0);
 }

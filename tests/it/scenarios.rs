@@ -22,8 +22,10 @@ async fn interrupted_snapshot_transfer_resumes() {
 #[tokio::test]
 #[ignore = "needs the whole machine"]
 async fn backup_and_recovery_lose_no_write_silently() {
-    let ended = chaos(&["backup", "--writes", "300"]).await.expect_code(0);
+    let ended =
+        chaos(&["backup", "--writes", "300", "--rate", "100", "--seconds", "12"]).await.expect_code(0);
     assert!(ended.stdout.contains("all of them announced"), "{ended:?}");
+    assert!(ended.stdout.contains("all nodes destroyed"), "{ended:?}");
 }
 
 #[tokio::test]

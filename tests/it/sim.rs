@@ -29,6 +29,12 @@ async fn invariants_hold_for_a_dozen_seeds() {
     assert!(ended.stdout.contains("12 runs"), "{ended:?}");
 }
 
+#[tokio::test]
+async fn invariants_hold_at_three_sites() {
+    let ended = sim(&["--distances", "--sweep", "4", "--seconds", "20"]).await.expect_code(0);
+    assert!(ended.stdout.contains("4 runs"), "{ended:?}");
+}
+
 /// These seeds found two bugs. First, proposals were retried with no pause while there was no leader. Second, a
 /// follower left out the time spent waiting for its own disk when it reported how long ago it last heard from the
 /// leader.

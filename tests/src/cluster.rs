@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use kit::country::VILLAGES;
 use kit::invitation::Invitation;
+use kit::links::{Distance, LinkProxy, Links};
 use kit::node::{self, ADMIN, Guest, Node, PASSWORD};
 use kit::ports;
 use kit::process::{Process, last_lines};
@@ -24,6 +25,7 @@ pub struct Cluster {
     /// Each node's current or last process.
     processes: Vec<Process>,
     nodes: Vec<Node>,
+    _links: Option<Links>,
     base_port: u16,
     authority: PathBuf,
     http: Client,
@@ -90,17 +92,37 @@ impl Cluster {
         environment: Vec<(String, String)>,
         level: Option<u32>,
     ) -> Self {
+        Self::build(parent, count, environment, level, None).await
+    }
+
+    /// Three empty nodes below `parent`, with a distance between them.
+    pub async fn distant(parent: &Path, distance: Distance) -> Self {
+        Self::build(parent, 3, Vec::new(), None, Some(distance)).await
+    }
+
+    async fn build(
+        parent: &Path,
+        count: u16,
+        environment: Vec<(String, String)>,
+        level: Option<u32>,
+        distance: Option<Distance>,
+    ) -> Self {
         let folder =
             tempfile::Builder::new().prefix("rakit-test-").tempdir_in(parent).expect("a folder for the test");
         let (dir, base_port) = (folder.path().join("cluster"), ports::free(count).unwrap());
         let nodes =
             node::init_at(&path_of("rakit"), (&dir, "rakit"), (count.into(), base_port), &[], level).await;
-        let configure = |node| Node { environment: environment.clone(), ..node };
-        let nodes: Vec<Node> = nodes.unwrap().into_iter().map(configure).collect();
+        let proxies = (0..count.into()).map(|place| LinkProxy::of(base_port, place));
+        let links = distance.map(|distance| Links::uniform(proxies.clone(), distance).unwrap());
+        let configure = |(node, proxy): (Node, LinkProxy)| {
+            let behind = distance.map(|_| proxy.setting());
+            Node { environment: environment.iter().cloned().chain(behind).collect(), ..node }
+        };
+        let nodes: Vec<Node> = nodes.unwrap().into_iter().zip(proxies).map(configure).collect();
         let processes = nodes.iter().map(|node| node.start().unwrap()).collect();
         let authority = dir.join("ca/ca.pem");
         let http = client::trusting(&fs::read(&authority).expect("the authority's certificate"));
-        let mut cluster = Self { processes, nodes, base_port, authority, http, folder };
+        let mut cluster = Self { processes, nodes, _links: links, base_port, authority, http, folder };
         cluster.write_cluster_file();
         cluster.founded().await;
         cluster

@@ -16,6 +16,7 @@ pub mod client;
 pub mod cluster;
 mod commands;
 pub mod files;
+pub mod follower;
 pub mod pictures;
 pub mod process;
 pub mod program;

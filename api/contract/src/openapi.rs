@@ -3,7 +3,7 @@
 //! A snapshot test catches every change of the contract.
 
 use http::StatusCode;
-use serde_json::Value;
+use serde_json::{Map, Value, json};
 use utoipa::openapi::path::{OperationBuilder, ParameterBuilder, ParameterIn};
 use utoipa::openapi::request_body::RequestBodyBuilder;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
@@ -15,13 +15,35 @@ use utoipa::openapi::{
 
 use crate::error::ProblemBody;
 use crate::routes::{
-    Access, Content, Listener, Operation, Parameter, Place, Reply, Route, Values, Verb, register,
+    Access, Content, FRESHNESS, Listener, Operation, Parameter, Place, Reply, Route, Values, Verb, register,
 };
 
 type Schemas = Vec<(String, RefOr<Schema>)>;
 
 /// Builds one OpenAPI document for all three listeners. Each operation is tagged with the listeners that serve it.
-pub fn description() -> OpenApi {
+pub fn description() -> Result<Value, serde_json::Error> {
+    let mut document = serde_json::to_value(typed_description())?;
+    share_parameters(&mut document)?;
+    Ok(document)
+}
+
+/// Replaces the parameters that nearly every read has with references. `utoipa` has no type for such a reference.
+fn share_parameters(document: &mut Value) -> Result<(), serde_json::Error> {
+    for shared in FRESHNESS {
+        let whole = serde_json::to_value(parameter(shared).build())?;
+        let paths = document["paths"].as_object_mut().into_iter().flat_map(Map::values_mut);
+        let operations = paths.filter_map(Value::as_object_mut).flat_map(Map::values_mut);
+        let used =
+            operations.filter_map(|operation| operation.get_mut("parameters")?.as_array_mut()).flatten();
+        for one in used.filter(|one| **one == whole) {
+            *one = json!({"$ref": format!("#/components/parameters/{}", shared.name)});
+        }
+        document["components"]["parameters"][shared.name] = whole;
+    }
+    Ok(())
+}
+
+fn typed_description() -> OpenApi {
     let (mut paths, mut schemas) = (Paths::new(), Schemas::new());
     for route in Operation::all().map(Operation::route) {
         let method = match route.verb {

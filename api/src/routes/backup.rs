@@ -1,21 +1,23 @@
-//! Serves a backup: first its manifest, then its objects by hash, in byte ranges.
+//! Serves a backup: first its manifest, then its objects by hash, in byte ranges. A continuous backup also reads the
+//! log and the attachments here.
 //!
-//! Invariant: no response exceeds [`BACKUP_BYTES_MAX`], so a download uses little memory and can resume at the next
-//! byte after a lost connection.
+//! Invariant: no part of an object exceeds [`BACKUP_BYTES_MAX`], so a download uses little memory and can resume at the
+//! next byte after a lost connection.
 
 use api_contract::dto::epochs::Epochs;
 use api_contract::dto::text::parse_hex;
 use api_contract::error::{Code, Problem};
 use api_contract::limits::BACKUP_BYTES_MAX;
-use api_reads::ports::OfferedBackup;
+use api_reads::ports::{FollowerReport, OfferedBackup};
 use axum::extract::{Path, State};
 use axum::http::header::{ACCEPT_RANGES, CONTENT_RANGE, CONTENT_TYPE, RANGE, RETRY_AFTER};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
+use tally::ids::{AttachmentId, LogTime};
 use tally::units;
 
-use super::params::Params;
+use super::params::{INTEGER_MAX, Params};
 use super::{HandlerState, json};
 
 /// Header with the id of the backup.
@@ -106,6 +108,54 @@ fn range(headers: &HeaderMap) -> Option<(u64, usize)> {
     }
     let length = number(last)?.checked_sub(first)?.saturating_add(1);
     Some((first, usize::try_from(length).unwrap_or(usize::MAX).min(BACKUP_BYTES_MAX)))
+}
+
+fn required_number(params: &Params, name: &str) -> Result<u64, Problem> {
+    let missing = || Problem::invalid_field(name, texts::not_in_range(0, INTEGER_MAX));
+    params.number(name, 0, INTEGER_MAX)?.ok_or_else(missing)
+}
+
+pub(super) async fn log(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
+    let after = required_number(&params, "after")?;
+    Ok(octets(StatusCode::OK, state.ports().backups.log(after).await?))
+}
+
+pub(super) async fn log_stored(
+    State(state): State<HandlerState>,
+    params: Params,
+) -> Result<StatusCode, Problem> {
+    let cluster = params.one("cluster")?.and_then(parse_hex::<16>);
+    let report = FollowerReport {
+        cluster: cluster
+            .ok_or_else(|| Problem::invalid_field("cluster", texts::backup_of_other_history()))?,
+        epoch: required_number(&params, "epoch")?,
+        log_time: LogTime(required_number(&params, "time_ms")?),
+    };
+    state.ports().backups.note_follower(Some(report)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) async fn unfollow(State(state): State<HandlerState>) -> Result<StatusCode, Problem> {
+    state.ports().backups.note_follower(None).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) async fn attachments(
+    State(state): State<HandlerState>,
+    params: Params,
+) -> Result<Response, Problem> {
+    let after = params.after(parse_hex::<32>)?.map(AttachmentId);
+    let ids = state.ports().backups.attachment_ids(after).await?;
+    Ok(octets(StatusCode::OK, ids.iter().flat_map(|id| id.0).collect()))
+}
+
+pub(super) async fn attachment(
+    State(state): State<HandlerState>,
+    Path(sha256): Path<String>,
+) -> Result<Response, Problem> {
+    let id = AttachmentId(parse_hex::<32>(&sha256).ok_or_else(|| Problem::new(Code::NotFound))?);
+    let file = state.ports().backups.attachment_file(id).await?;
+    Ok(octets(StatusCode::OK, file.ok_or_else(|| Problem::new(Code::NotFound))?))
 }
 
 pub(super) async fn epochs(State(state): State<HandlerState>) -> Result<Response, Problem> {

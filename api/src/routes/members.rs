@@ -4,11 +4,13 @@ use api_contract::dto::cluster::{
     Leader, Level, MemberBody, NodeNumber, ReplacementBody, Snapshot, parse_transfer,
 };
 use api_contract::dto::rollout::Rollout;
+use api_contract::dto::sites::{PreferredSitesBody, SiteBody};
 use api_contract::error::{Code, Problem};
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use tally::ids::NodeId;
+use tally::sites::SitesChange;
 
 use super::bodies::json_body;
 use super::params::{INTEGER_MAX, Params};
@@ -71,6 +73,28 @@ pub(super) async fn change(
     }
     state.ports().operations.move_member(member).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
+}
+
+pub(super) async fn set_site(
+    State(state): State<HandlerState>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<StatusCode, Problem> {
+    let id = id.parse().map_err(|_| Problem::new(Code::NotFound))?;
+    let SiteBody { site } = SiteBody::parse(&json_body(request).await?)?;
+    let change = SitesChange { nodes: vec![(NodeId(id), site)], preferred: None };
+    state.ports().operations.set_sites(change).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) async fn prefer_sites(
+    State(state): State<HandlerState>,
+    request: Request,
+) -> Result<StatusCode, Problem> {
+    let PreferredSitesBody { sites } = PreferredSitesBody::parse(&json_body(request).await?)?;
+    let change = SitesChange { nodes: Vec::new(), preferred: Some(sites) };
+    state.ports().operations.set_sites(change).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 pub(super) async fn drain(State(state): State<HandlerState>) -> Result<Response, Problem> {

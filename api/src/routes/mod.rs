@@ -45,6 +45,7 @@ mod precheck;
 pub(crate) mod public;
 mod reading;
 mod requests;
+mod resends;
 mod responses;
 mod search;
 mod session;

@@ -62,7 +62,9 @@ async fn enforce_role(request: Request, next: Next) -> Response {
         let text = texts::certificate_role_too_low(needed.name(), account.role.name());
         return Problem::with_detail(Code::Forbidden, text).into_response();
     }
-    if !method.is_safe() || path == OpsCall::OfferBackup.route().path {
+    // A continuous backup reports every few seconds.
+    let is_report = method == "PUT" && path == OpsCall::ConfirmBackupLog.route().path;
+    if (!method.is_safe() && !is_report) || path == OpsCall::OfferBackup.route().path {
         tracing::info!(account = %account.name, "request of an operator");
     }
     next.run(request).await

@@ -18,7 +18,7 @@ use tally::region::{RegionCode, StationCode};
 use tally::station::Station;
 
 use super::params::Params;
-use super::{HandlerState, ViewStamp, attachments, page};
+use super::{HandlerState, ViewStamp, attachments, page, resends};
 
 /// How long a read of results waits for its turn. After that it gets 503, and the client retries.
 const RESULTS_WAIT_MAX: Duration = Duration::from_secs(10);
@@ -134,6 +134,7 @@ pub(super) async fn status(State(state): State<HandlerState>, params: Params) ->
     earlier_clusters.dedup();
     let status = Status {
         earlier_clusters,
+        resent: resends::counts(view.as_ref(), &ledger)?,
         master_data_index: Some(master_data.index).filter(|index| *index > 0),
         rehearsal: master_data.rehearsal.map(|rehearsal| rehearsal.index),
         rehearsal_ended_at: master_data.rehearsal_ended_at.map(api_contract::dto::text::time),
@@ -148,7 +149,7 @@ pub(super) async fn status(State(state): State<HandlerState>, params: Params) ->
 pub(super) async fn description(request: Request) -> Result<Response, Problem> {
     // The document is large and never changes, so serialize it once.
     static PAGE: LazyLock<Option<Page>> = LazyLock::new(|| {
-        let written = serde_json::to_vec(&api_contract::openapi::description());
+        let written = api_contract::openapi::description().and_then(|document| serde_json::to_vec(&document));
         written.ok().map(|written| Page::compressed(Kind::Json, written.into()))
     });
     let page = PAGE.as_ref().ok_or_else(|| Problem::new(Code::Internal))?;

@@ -15,7 +15,7 @@ use tally::outcome::Outcome;
 use super::precheck::{self, Precondition};
 use super::reading::contest_named;
 use super::tallies::{FormWrite, read_request, target, unconditional};
-use super::{HandlerState, imports, json, replayed};
+use super::{HandlerState, imports, json, replayed, resends};
 use crate::auth::Caller;
 
 pub(super) async fn hold(
@@ -117,6 +117,7 @@ pub(super) async fn photos(
     Path((contest, station)): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
+    let principal = resends::principal(&state, &caller, request.headers()).await?;
     let write = read_request(&state, &caller, Role::reports, request).await?;
     let attachments = steps::PhotosBody::parse(&write.body)?;
     conditional_on_revision(&write)?;
@@ -129,7 +130,7 @@ pub(super) async fn photos(
     };
     let (contest, station) = (target.contest.id, target.station.code);
     let command = FormStep::Attach { revision, attachments, holders: Vec::new() }.on(contest, station);
-    let (outcome, replay) = submit(&state, caller.principal(), &write, command).await?;
+    let (outcome, replay) = submit(&state, principal, &write, command).await?;
     let moved = outcome::moved(&outcome).map_err(|problem| Problem { replay, ..problem })?;
     Ok(replayed(json(StatusCode::OK, &moved)?, replay))
 }

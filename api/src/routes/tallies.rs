@@ -22,7 +22,7 @@ use tally::station::{Station, Submission};
 
 use super::precheck::{self, Precondition};
 use super::reading::{contest_named, station_by_code};
-use super::{HandlerState, json, replayed};
+use super::{HandlerState, json, replayed, resends};
 use crate::auth::Caller;
 
 /// The contest and station of a write, checked to exist and to be writable by the caller.
@@ -165,12 +165,13 @@ pub(super) async fn put(
         Some(checked) => checked,
         None => Box::pin(check(&state, &caller, names, parse_request(&parts, &bytes)?)).await?,
     };
+    let principal = resends::principal(&state, &caller, &parts.headers).await?;
     // Release the connection's read buffer and the body before the long wait for the commit.
     drop((parts, bytes));
     state.limit_write_rate(&caller.account, expected != Precondition::Absent, request.key, address)?;
     let form = submission.form.clone();
     let item = Item { request: Some(request), command: command(&target, expected, submission) };
-    let answer = state.submit_one(caller.principal(), item).await?;
+    let answer = state.submit_one(principal, item).await?;
     let subject = Subject { form: &form, contest: &target.contest, station: &target.station };
     let (status, accepted) = outcome::accepted(&answer.outcome, subject)
         .map_err(|problem| Problem { replay: answer.replay, ..problem })?;

@@ -2,14 +2,14 @@
 
 use std::sync::atomic::Ordering;
 
-use api_reads::ports::{Backups, OfferedBackup, OperationError};
+use api_reads::ports::{Backups, FollowerReport, OfferedBackup, OperationError};
 use axum::http::StatusCode;
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use serde_json::json;
 use tally::epoch::{EpochCause, EpochRecord, Omissions};
-use tally::ids::{LogTime, NodeId};
+use tally::ids::{AttachmentId, LogTime, NodeId};
 
 use super::node::ModelNode;
 use super::world::{World, call, refused};
@@ -51,6 +51,27 @@ impl Backups for ModelNode {
         let rest = OBJECT.get(usize::try_from(offset).unwrap()..).unwrap_or_default();
         let bytes = Bytes::from_static(&rest[..length.min(rest.len())]);
         async move { Ok(known.then_some((bytes, 10))) }.boxed()
+    }
+
+    fn log(&self, after: u64) -> BoxFuture<'_, Result<Bytes, OperationError>> {
+        async move { Ok(format!("after {after}").into()) }.boxed()
+    }
+
+    fn note_follower(&self, report: Option<FollowerReport>) -> BoxFuture<'_, Result<(), OperationError>> {
+        let is_own = report.is_none_or(|report| report.epoch == 1);
+        let refusal = OperationError::Precondition(texts::backup_of_other_history());
+        async move { is_own.then_some(()).ok_or(refusal) }.boxed()
+    }
+
+    fn attachment_ids(
+        &self,
+        after: Option<AttachmentId>,
+    ) -> BoxFuture<'_, Result<Vec<AttachmentId>, OperationError>> {
+        async move { Ok(Vec::from_iter(after.is_none().then_some(AttachmentId([b'a'; 32])))) }.boxed()
+    }
+
+    fn attachment_file(&self, id: AttachmentId) -> BoxFuture<'_, Result<Option<Bytes>, OperationError>> {
+        async move { Ok((id.0 == [b'a'; 32]).then_some(Bytes::from_static(OBJECT))) }.boxed()
     }
 
     fn epochs(&self) -> Result<Vec<(u64, EpochRecord)>, OperationError> {
@@ -101,6 +122,33 @@ async fn backup_objects_are_fetched_by_byte_range() {
     let other = format!("/api/v1/backup/{id}/objects/{}", "cd".repeat(32));
     refused(&get(&other, &[("range", "bytes=0-")]).await, 404, "not-found");
     refused(&get(&format!("/api/v1/backup/{id}/objects/x"), &[]).await, 404, "not-found");
+}
+
+#[tokio::test]
+async fn routes_of_the_continuous_backup_check_their_parameters() {
+    let world = World::founded();
+    let send = async |method: &str, path: &str| {
+        call(&world.ops, method, &format!("/api/v1/backup/{path}"), &[], None).await
+    };
+    assert_eq!(send("GET", "log?after=7").await.text, "after 7");
+    let cluster = "0".repeat(32);
+    assert_eq!(send("PUT", &format!("log?cluster={cluster}&epoch=1&time_ms=5")).await.status, 204);
+    assert_eq!(send("PUT", &format!("log?cluster={cluster}&epoch=2&time_ms=5")).await.status, 409);
+    assert_eq!(send("DELETE", "log").await.status, 204);
+    let id = "61".repeat(32);
+    assert_eq!(send("GET", "attachments").await.text, "a".repeat(32));
+    assert_eq!(send("GET", &format!("attachments?next={id}")).await.text, "");
+    assert_eq!(send("GET", &format!("attachments/{id}")).await.text, "0123456789");
+    refused(&send("GET", &format!("attachments/{}", "62".repeat(32))).await, 404, "not-found");
+    for (method, wrong) in [
+        ("GET", "log"),
+        ("GET", "log?after=-1"),
+        ("GET", "attachments?next=x"),
+        ("PUT", "log?cluster=x&epoch=1&time_ms=5"),
+        ("PUT", &format!("log?cluster={cluster}&epoch=1")),
+    ] {
+        refused(&send(method, wrong).await, 400, "bad-request");
+    }
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! Every condition that a node can find appears in all of its outlets. `node/tools` has the same test for the commands.
 
-use api_contract::conditions::{self, Declaration, Kind, Severity};
-use api_contract::dto::cluster::Cluster;
+use api_contract::conditions::{self, Declaration, Kind, Severity, Survival};
+use api_contract::dto::cluster::{Cluster, Member, Signals};
 use serde_json::Value;
 use texts::Language;
 
@@ -31,6 +31,82 @@ fn healthy_node_of_release_0_4_0_has_no_condition() {
 #[test]
 fn clock_step_is_not_also_reported_as_a_deviation() {
     assert_eq!(conditions::of(&sample("ClockStep").unwrap()).len(), 1);
+}
+
+/// Voters at these sites, one letter each. A capital marks a voter that is down, and `?` one without a site.
+fn layout(sites: &str) -> Cluster {
+    let mut status = sample("Panics").unwrap();
+    let model = status.nodes[0].clone();
+    let voter = |(id, letter): (u64, char)| Member {
+        id,
+        site: (letter != '?').then(|| letter.to_lowercase().to_string()),
+        reachable: !letter.is_uppercase(),
+        round_trip_us: (id > 1).then_some(15_250),
+        ..model.clone()
+    };
+    status.nodes = (1..).zip(sites.chars()).map(voter).collect();
+    status
+}
+
+#[test]
+fn count_survives_only_if_a_majority_runs_outside_each_site() {
+    assert_eq!(Survival::of(&layout("???")), Survival::NoSites);
+    for sites in ["abc", "aabbc", "abcd", "Abcde", "Aaabbbccc"] {
+        assert_eq!(Survival::of(&layout(sites)), Survival::Survives, "{sites}");
+    }
+    for (sites, risk) in [
+        ("a", conditions::site_has_majority("a", 1, 1)),
+        ("abb", conditions::site_has_majority("b", 2, 3)),
+        ("aaabc", conditions::site_has_majority("a", 3, 5)),
+        ("aa?", conditions::site_has_majority("a", 2, 3)),
+        ("aabb", conditions::site_has_half("a")),
+        ("abcc", conditions::site_has_half("c")),
+        ("ab?", conditions::site_unknown(3)),
+        ("Aabbc", conditions::site_needed("b", 2, 3)),
+        ("abC", conditions::site_needed("a", 1, 2)),
+    ] {
+        assert_eq!(Survival::of(&layout(sites)).risk(), Some(risk), "{sites}");
+    }
+    assert_eq!(Survival::of_layout(&layout("Aabbc").nodes), Survival::Survives);
+    let mut catching_up = layout("abc");
+    catching_up.nodes[2].index = Some(1);
+    assert_eq!(Survival::of(&catching_up).risk(), Some(conditions::site_needed("a", 1, 2)));
+}
+
+#[test]
+fn photos_are_promised_only_if_every_voter_reports_that_it_has_them() {
+    let first = layout("abc");
+    let answer = |node, attachments_to_fetch| Cluster {
+        node,
+        signals: Some(Signals { attachments_to_fetch, ..Signals::default() }),
+        ..first.clone()
+    };
+    let summary =
+        |answers: &[&Cluster]| Survival::Survives.summary(&first.nodes, answers, Language::English).unwrap();
+    assert!(summary(&[&first, &answer(2, 0), &answer(3, 0)]).ends_with("form and photo"));
+    assert!(summary(&[&first, &answer(2, 0), &answer(3, 7)]).ends_with("still being copied"));
+    assert!(summary(&[&first, &answer(2, 0)]).ends_with("rakit health"));
+}
+
+#[test]
+fn preferred_site_without_a_voter_raises_no_notice() {
+    let status =
+        Cluster { preferred_sites: vec!["z".to_owned(), "a".to_owned()], signals: None, ..layout("abc") };
+    assert_eq!(conditions::of(&status), []);
+}
+
+#[tokio::test]
+async fn console_groups_nodes_by_site_and_names_the_bucket_for_photos() {
+    let world = World::founded();
+    for (bucket_in_use, words) in [(false, "ask all nodes with rakit health."), (true, "of the bucket.")] {
+        let signals = Some(Signals { bucket_in_use, ..Signals::default() });
+        let status = Cluster { signals, preferred_sites: vec!["b".to_owned()], ..layout("babca") };
+        *world.node.status.lock().unwrap() = Some(status);
+        let page = call(&world.ops, "GET", "/", &[("accept-language", "en")], None).await.text;
+        assert!(page.contains(words) && page.contains("15.2 ms"), "{page}");
+        let order = ["Site a<", "<h2>Node 2", "<h2>Node 5", "Site b, preferred", "<h2>Node 1", "Site c<"];
+        assert!(order.map(|text| page.find(text).expect(text)).is_sorted(), "{page}");
+    }
 }
 
 #[tokio::test]

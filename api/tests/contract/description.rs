@@ -22,7 +22,7 @@ fn rows() -> impl Iterator<Item = &'static Route> {
 }
 
 fn document() -> Value {
-    serde_json::to_value(api_contract::openapi::description()).expect("JSON")
+    api_contract::openapi::description().expect("JSON")
 }
 
 fn documented<'d>(document: &'d Value, route: &Route) -> &'d Value {
@@ -183,6 +183,8 @@ fn every_operation_has_description_and_example() {
             "{id}: unknown parameter"
         );
         for parameter in operation["parameters"].as_array().into_iter().flatten() {
+            let shared = parameter["$ref"].as_str().and_then(|reference| document.pointer(&reference[1..]));
+            let parameter = shared.unwrap_or(parameter);
             assert!(parameter["required"] == false || !parameter["example"].is_null(), "{id}: {parameter}");
         }
         if route.body.is_some_and(|body| matches!(body.content, Content::Json(_))) {

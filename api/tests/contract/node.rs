@@ -106,6 +106,14 @@ impl ModelNode {
         self.model.lock().unwrap().rows().clone()
     }
 
+    /// Begins the next epoch, as a restore does.
+    pub(crate) fn begin_epoch(&self) {
+        let mut model = self.model.lock().unwrap();
+        let mut ledger = model.ledger();
+        ledger.epoch += 1;
+        model.put(RowKey::Ledger, Row::Ledger(ledger));
+    }
+
     /// Number of stored request outcomes, refusals included.
     pub(crate) fn remembered(&self) -> usize {
         let model = self.model.lock().unwrap();
@@ -296,6 +304,10 @@ impl Operations for ModelNode {
 
     fn move_member(&self, _member: MemberBody) -> BoxFuture<'_, Result<(), OperationError>> {
         async { Err(OperationError::Unavailable(texts::verbatim("tidak ada calon"))) }.boxed()
+    }
+
+    fn set_sites(&self, _change: tally::sites::SitesChange) -> BoxFuture<'_, Result<(), OperationError>> {
+        async { Err(OperationError::Unavailable(texts::no_leader())) }.boxed()
     }
 
     fn drain(&self) -> BoxFuture<'_, Result<NodeId, OperationError>> {

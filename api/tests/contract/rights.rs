@@ -279,7 +279,7 @@ async fn rights_of_each_role_match_golden_table() {
 
 #[tokio::test]
 async fn rights_table_covers_every_documented_officer_call() {
-    let description = serde_json::to_value(api_contract::openapi::description()).unwrap();
+    let description = api_contract::openapi::description().unwrap();
     let asked: Vec<(String, String)> = calls()
         .iter()
         .map(|asked| {

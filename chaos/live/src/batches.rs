@@ -4,16 +4,18 @@
 //! the same outcome.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use api_contract::client::ClientError;
 use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults};
 use chaos_checkers::rng::Rng;
+use tokio::time::sleep;
 use uuid::Uuid;
 
 use super::record::{Call, Record, WriteOutcome};
 use super::transport::PATIENCE;
 use crate::transport::HttpClient;
-use crate::{RunError, country};
+use crate::{RunError, country, violation};
 
 /// Range of batch sizes.
 const FORMS: (u64, u64) = (2, 6);
@@ -21,6 +23,10 @@ const FORMS: (u64, u64) = (2, 6);
 const AGAIN_PERCENT: u64 = 20;
 /// Percentage of batches that end with a correction of the first form in the same batch.
 const TWICE_PERCENT: u64 = 25;
+/// Maximum number of attempts to send a form that a busy node defers. There is a pause between attempts.
+const ATTEMPTS_MAX: u32 = 100;
+const BUSY: u16 = 503;
+const BUSY_PAUSE: Duration = Duration::from_millis(500);
 
 struct Form {
     call: Call,
@@ -168,6 +174,31 @@ fn outcome_of(form: &Form, result: &BatchResult) -> Result<Option<WriteOutcome>,
         (None, Some(problem)) if problem.status >= 500 => Ok(None),
         _ => Err(format!("station {station}: a form that keeps every rule was refused: {result:?}")),
     }
+}
+
+/// Sends a batch until all its forms are accepted. A busy node can defer single forms, and only those are resent.
+/// The forms are not recorded.
+pub(super) async fn send_until_accepted(
+    officers: &HttpClient,
+    mut items: Vec<BatchItem>,
+) -> Result<(), RunError> {
+    for _ in 0..ATTEMPTS_MAX {
+        let answer = officers.batch(Uuid::new_v4(), &BatchBody { items: items.clone() }).await;
+        let answer = answer.map_err(|error| violation(format!("a batch was not taken: {error}")))?;
+        let refused = |result: &&BatchResult| result.status >= 300 && result.status != BUSY;
+        if let Some(refused) = answer.value.results.iter().find(refused) {
+            return Err(violation(format!("a form of a batch was refused: {refused:?}")));
+        }
+        let busy = |item: &BatchItem| {
+            answer.value.results.iter().any(|result| result.key == item.key && result.status == BUSY)
+        };
+        items.retain(busy);
+        if items.is_empty() {
+            return Ok(());
+        }
+        sleep(BUSY_PAUSE).await;
+    }
+    Err(violation("forms of a batch were deferred too often"))
 }
 
 #[cfg(test)]

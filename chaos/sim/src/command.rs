@@ -45,6 +45,9 @@ pub struct Arguments {
     /// Put one node or a majority back to an older copy of their disks, and check what must hold even then.
     #[arg(long, conflicts_with_all = ["bug", "injected_bugs"])]
     rollback: bool,
+    /// Put the nodes at three sites, 15 to 150 ms apart. Before the first fault, they must hold no election.
+    #[arg(long, conflicts_with_all = ["rollback", "injected_bugs"])]
+    distances: bool,
     /// Number of parallel processes.
     #[arg(long, default_value_t = 2)]
     jobs: usize,
@@ -74,7 +77,12 @@ pub fn execute(arguments: &Arguments, print: &mut dyn FnMut(&str), warn: &mut dy
             return USAGE;
         }
     }
-    let child = Child { seconds: arguments.seconds, bug: arguments.bug, rollback: arguments.rollback };
+    let child = Child {
+        seconds: arguments.seconds,
+        bug: arguments.bug,
+        rollback: arguments.rollback,
+        distances: arguments.distances,
+    };
     if arguments.injected_bugs {
         return injected_bugs(arguments, print);
     }
@@ -87,6 +95,7 @@ pub fn execute(arguments: &Arguments, print: &mut dyn FnMut(&str), warn: &mut dy
     }
     let plan = Plan::of(arguments.seed, arguments.seconds);
     let plan = if arguments.rollback { plan.with_rollback() } else { plan };
+    let plan = if arguments.distances { plan.with_distances() } else { plan };
     if arguments.shrink {
         let left_out = shrink(&child, &plan, arguments.without.clone(), print);
         let kept = plan.steps.iter().enumerate().filter(|(number, _)| !left_out.contains(number));
@@ -103,6 +112,9 @@ fn one(arguments: &Arguments, mut plan: Plan, print: &mut dyn FnMut(&str)) -> u8
             "seed {}: {} nodes, those of the old release {:?}, ways up to {} ms, {} % lost, {} s\n",
             plan.seed, plan.nodes, plan.outdated, plan.latency_ms, plan.loss_percent, arguments.seconds
         );
+        if let Some(layout) = plan.layout {
+            writeln!(text, "sites: {layout}").ok();
+        }
         for (number, step) in plan.steps.iter().enumerate() {
             let out = if arguments.without.contains(&number) { "(left out) " } else { "" };
             // Writing to a `String` cannot fail.
@@ -155,7 +167,7 @@ fn injected_bugs(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> u8 {
         if arguments.bug.is_some_and(|wanted| wanted != bug) {
             continue;
         }
-        let child = Child { seconds: arguments.seconds, bug: Some(bug), rollback: false };
+        let child = Child { seconds: arguments.seconds, bug: Some(bug), rollback: false, distances: false };
         let first = arguments.seed;
         let noticed = child.first_detected(first, BUG_SEEDS_MAX, arguments.jobs);
         if let Some((seed, checkers)) = noticed {

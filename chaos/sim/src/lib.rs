@@ -4,12 +4,14 @@
 //! network, clock and randomness are simulated. One command repeats any failure.
 
 mod bugs;
+mod calm;
 mod clock;
 pub mod command;
 mod country;
 mod disk;
 mod history;
 mod inject;
+mod layout;
 mod links;
 mod log;
 mod moment;
@@ -32,5 +34,6 @@ mod workload;
 mod world;
 
 pub use bugs::InjectedBug;
+pub use layout::Layout;
 pub use nemesis::Plan;
 pub use run::Summary;

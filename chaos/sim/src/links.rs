@@ -9,6 +9,7 @@ use std::sync::Arc;
 use chaos_checkers::rng::Rng;
 use parking_lot::Mutex;
 
+use super::layout::Layout;
 use super::moment::now_ms;
 use super::trace::Trace;
 
@@ -23,6 +24,7 @@ struct State {
     heard_ms: BTreeMap<u64, u64>,
     latency_ms: u64,
     loss_percent: u64,
+    layout: Option<Layout>,
 }
 
 /// The links of a run. Clones share them.
@@ -45,11 +47,22 @@ impl Links {
         (state.latency_ms, state.loss_percent) = (latency_ms.max(1), loss_percent);
     }
 
+    pub(super) fn set_layout(&self, layout: Option<Layout>) {
+        self.state.lock().layout = layout;
+    }
+
+    /// Draws the one-way delay that the distance between two nodes adds.
+    pub(super) fn distance_ms(&self, from: u64, to: u64) -> u64 {
+        let layout = self.state.lock().layout;
+        layout.map_or(0, |layout| layout.delay_ms(from, to, &mut self.rng.lock()))
+    }
+
     /// The arrival time of data sent now; `None` if the link is cut.
     pub(super) fn due_ms(&self, from: u64, to: u64) -> Option<u64> {
         if self.is_cut(from, to) {
             return None;
         }
+        let distance_ms = self.distance_ms(from, to);
         let (state, mut rng) = (self.state.lock(), self.rng.lock());
         let ordinary = rng.between(1, state.latency_ms);
         let mut lost_ms = 0_u64;
@@ -58,7 +71,7 @@ impl Links {
             lost_ms += again_ms;
             again_ms *= 2;
         }
-        Some(now_ms() + ordinary + lost_ms)
+        Some(now_ms() + distance_ms + ordinary + lost_ms)
     }
 
     pub(super) fn note_arrival(&self, at: u64) {

@@ -8,6 +8,8 @@ use std::fmt;
 
 use chaos_checkers::rng::Rng;
 
+use super::layout::{CALM_MS, Layout};
+
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum FaultTarget {
     /// The leader at the time of the fault.
@@ -130,6 +132,8 @@ pub struct Plan {
     pub latency_ms: u64,
     /// Percentage of TCP segments that the network loses.
     pub loss_percent: u64,
+    /// The sites of the nodes. `None` if they share a room.
+    pub layout: Option<Layout>,
     /// Nodes that start with the old release.
     pub outdated: BTreeSet<u64>,
     /// The faults, in order.
@@ -165,7 +169,7 @@ impl Plan {
         steps.push(power_dip(seed, end_ms));
         steps.sort_by_key(|step| step.at_ms);
         let outdated = releases(seed, nodes, end_ms, &mut steps);
-        Self { seed, nodes, end_ms, latency_ms, loss_percent, outdated, steps }
+        Self { seed, nodes, end_ms, latency_ms, loss_percent, layout: None, outdated, steps }
     }
 
     /// Adds a [`Fault::RollBack`]. The members stay the same, and run the new release at its feature level.
@@ -182,6 +186,15 @@ impl Plan {
         self.steps.push(Step { at_ms: BEGIN_MS / 2, fault: Fault::RaiseLevel });
         self.steps.push(Step { at_ms: rng.between(BEGIN_MS, 2 * BEGIN_MS), fault });
         self.steps.sort_by_key(|step| step.at_ms);
+        self
+    }
+
+    /// Puts the nodes at three sites, and moves all faults behind a calm period.
+    #[must_use]
+    pub fn with_distances(mut self) -> Self {
+        self.layout = Some(Layout::of(self.seed, self.nodes));
+        self.steps.iter_mut().for_each(|step| step.at_ms += CALM_MS);
+        self.end_ms += CALM_MS;
         self
     }
 

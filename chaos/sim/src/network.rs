@@ -95,7 +95,7 @@ impl Network {
         loop {
             match (self.links.due_ms(here, to), self.links.due_ms(to, here)) {
                 (Some(there_ms), Some(back_ms)) => {
-                    sleep_ms(there_ms.max(back_ms) - now_ms()).await;
+                    sleep_ms(there_ms.max(back_ms) + self.links.distance_ms(to, here) - now_ms()).await;
                     break;
                 }
                 _ => sleep_ms(CONNECT_AGAIN_MS).await,

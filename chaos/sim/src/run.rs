@@ -15,6 +15,7 @@ use tally::command::{Command, Item, Principal};
 use tokio::runtime::Builder;
 
 use super::bugs::InjectedBug;
+use super::calm;
 use super::country;
 use super::history::Counts;
 use super::inject::inject_all;
@@ -85,7 +86,9 @@ pub(super) fn run(plan: &Plan, bug: Option<InjectedBug>, violations: &Violations
 async fn play(plan: Plan, bug: Option<InjectedBug>, violations: Violations) -> Summary {
     moment::begin();
     let world = World::new(&plan, bug, violations);
-    world.network.links.set_quality(plan.latency_ms, plan.loss_percent);
+    let links = &world.network.links;
+    links.set_layout(plan.layout);
+    links.set_quality(plan.latency_ms, if plan.layout.is_some() { 0 } else { plan.loss_percent });
     if let Err(error) = found(&world, &plan).await {
         return Summary { harness: Some(error), ..Summary::default() };
     }
@@ -95,8 +98,13 @@ async fn play(plan: Plan, bug: Option<InjectedBug>, violations: Violations) -> S
     }
     drop(tokio::spawn(Arc::clone(&world).restart_exited()));
     drop(tokio::spawn(log::backfill(Arc::clone(&world))));
-    let staff = readings::start(&world);
-    let clients = workload::start(&world).into_iter().chain(staff);
+    let start_clients = || {
+        let staff = readings::start(&world);
+        workload::start(&world).into_iter().chain(staff)
+    };
+    let clients =
+        if plan.layout.is_some() { calm::check(&world, start_clients).await } else { start_clients() };
+    links.set_quality(plan.latency_ms, plan.loss_percent);
     let fault_counts = inject_all(Arc::clone(&world), plan).await;
     if rolls_back {
         let numbers = rollback::finish(&world).await;

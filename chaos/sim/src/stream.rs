@@ -119,7 +119,8 @@ impl Connection {
                 continue;
             }
             if pipe.parts.iter().any(|part| part.due_ms.is_none()) {
-                let due_ms = (now_ms() + links.retransmit_ms()).max(pipe.last_due_ms);
+                let due_ms =
+                    (now_ms() + links.retransmit_ms() + links.distance_ms(from, to)).max(pipe.last_due_ms);
                 pipe.parts.iter_mut().for_each(|part| part.due_ms = part.due_ms.or(Some(due_ms)));
                 pipe.last_due_ms = due_ms;
             }

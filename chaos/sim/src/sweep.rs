@@ -23,6 +23,7 @@ pub(super) struct Child {
     pub(super) seconds: u64,
     pub(super) bug: Option<InjectedBug>,
     pub(super) rollback: bool,
+    pub(super) distances: bool,
 }
 
 /// The parsed output of a run.
@@ -79,6 +80,9 @@ impl Child {
         }
         if self.rollback {
             arguments.push("--rollback".to_owned());
+        }
+        if self.distances {
+            arguments.push("--distances".to_owned());
         }
         if !without.is_empty() {
             let numbers: Vec<String> = without.iter().map(usize::to_string).collect();

@@ -5,6 +5,7 @@
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
+use std::sync::Arc;
 
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
@@ -13,6 +14,8 @@ use store::{Engine, FlushCallback, Log, LogId, Machine, StoreError};
 use tokio::sync::oneshot;
 
 use super::entry::{raft_entry, store_entry};
+use crate::latency::Latency;
+use crate::runtime;
 use crate::settings::APPEND_BYTES_MAX;
 use crate::types::{
     RaftEntry, RaftLogId, RaftVote, TypeConfig, raft_log_id, raft_vote, store_log_id, store_vote,
@@ -22,6 +25,7 @@ pub(crate) struct LogStore<E: Engine> {
     pub(crate) log: Log<E>,
     /// Keeps the fence, if Raft is about to break this node's history.
     pub(crate) machine: Machine<E>,
+    pub(crate) latency: Arc<Latency>,
 }
 
 pub(crate) struct LogReader<E: Engine>(pub(crate) Log<E>);
@@ -122,7 +126,12 @@ impl<E: Engine> RaftLogStorage<TypeConfig> for LogStore<E> {
         I::IntoIter: OptionalSend,
     {
         let entries = entries.into_iter().map(store_entry).collect();
-        self.log.append(entries, Box::new(|result| callback.io_completed(result))).map_err(io::Error::other)
+        let (latency, began) = (Arc::clone(&self.latency), runtime::now());
+        let flushed: FlushCallback = Box::new(move |result| {
+            callback.io_completed(result);
+            latency.record_flush(runtime::since(began));
+        });
+        self.log.append(entries, flushed).map_err(io::Error::other)
     }
 
     async fn truncate_after(&mut self, last_log_id: Option<RaftLogId>) -> io::Result<()> {

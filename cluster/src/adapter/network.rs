@@ -1,8 +1,7 @@
 //! openraft's network traits, implemented on the peer connections.
 //!
 //! Invariant: votes, heartbeats and leadership transfers use the control connection. Log entries use the append
-//! connection, and snapshots use the bulk connection. Calls use this crate's timeouts, not openraft's. The one
-//! exception is how long openraft waits for the response to a heartbeat.
+//! connection, and snapshots use the bulk connection. Calls use this crate's timeouts, not openraft's.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,37 +13,34 @@ use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
 };
 use openraft::{OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use store::restore::LOST_ENTRY;
 use store::{Engine, Log, Machine};
-use tokio::sync::oneshot;
 
 use super::catch_up;
 use super::snapshot::{SNAPSHOT_RETRY, Snapshot, SnapshotData, stored_membership};
 use crate::dial::Purpose;
-use crate::followers::Followers;
+use crate::followers::{Ballot, Followers};
 use crate::freshness::Freshness;
 use crate::member::Member;
-use crate::rpc::append::{self, AppendInfo, Session, rpc_error};
+use crate::rpc::append::{self, Session, rpc_error};
 use crate::rpc::connection::PeerError;
 use crate::rpc::fence::Fence;
-use crate::rpc::heartbeats::Heartbeats;
+use crate::rpc::heartbeats::{HeartbeatSender, Heartbeats};
 use crate::rpc::peers::Peers;
 use crate::rpc::route::Route;
 use crate::rpc::transfers::Transfers;
-use crate::rpc::wire::append::Append;
 use crate::rpc::wire::vote::VoteFrame;
 use crate::rpc::wire::{self, Codec, Field};
 use crate::rpc::{hello, snapshot};
 use crate::runtime;
 use crate::types::{RaftVote, TypeConfig, store_vote};
 
-/// Heartbeat timeout, as a multiple of `Session::deadline`. It is long because a round trip may take longer than the
-/// heartbeat interval.
-const HEARTBEAT_DEADLINES: u32 = 3;
+/// Shortest timeout for a vote or a leadership transfer. The first election comes before the round trip is known.
+const VOTE_DEADLINE_MIN: Duration = Duration::from_secs(1);
 
 type Rpc<T> = Result<T, RPCError<TypeConfig>>;
 
@@ -55,7 +51,6 @@ pub(crate) struct Network<E: Engine> {
     pub(crate) transfers: Arc<Transfers>,
     pub(crate) heartbeats: Arc<Heartbeats>,
     pub(crate) followers: Arc<Followers>,
-    pub(crate) deadline: Duration,
     pub(crate) machine: Machine<E>,
     pub(crate) log: Log<E>,
 }
@@ -66,8 +61,7 @@ pub(crate) struct Client<E: Engine> {
     append: Session,
     bulk: Session,
     transfers: Arc<Transfers>,
-    heartbeats: Arc<Heartbeats>,
-    followers: Arc<Followers>,
+    heartbeats: HeartbeatSender,
     /// Whether this client only sends heartbeats.
     heartbeat: bool,
     machine: Machine<E>,
@@ -85,15 +79,15 @@ impl<E: Engine> Network<E> {
             fence: Arc::clone(&self.fence),
             batch: Arc::default(),
             node: self.peers.myself().node.0,
-            deadline: self.deadline,
+            latency: Arc::clone(self.peers.latency()),
+            followers: Arc::clone(&self.followers),
         };
         Client {
             control: session(Purpose::Control),
             append: session(Purpose::Append),
             bulk: session(Purpose::Bulk),
             transfers: Arc::clone(&self.transfers),
-            heartbeats: Arc::clone(&self.heartbeats),
-            followers: Arc::clone(&self.followers),
+            heartbeats: HeartbeatSender::new(session(Purpose::Control), Arc::clone(&self.heartbeats)),
             heartbeat,
             machine: self.machine.clone(),
             log: self.log.clone(),
@@ -121,7 +115,8 @@ impl<E: Engine> Client<E> {
         action: RPCTypes,
         response: &Codec<T>,
     ) -> Rpc<T> {
-        let answer = self.control.link.call(route, frame, self.control.deadline).await;
+        let deadline = self.control.deadline().max(VOTE_DEADLINE_MIN);
+        let answer = self.control.link.call(route, frame, deadline).await;
         let answer = answer.and_then(|frame| response.decode(frame).map_err(PeerError::broken));
         answer.map_err(|error| rpc_error(&error, action, &self.control))
     }
@@ -210,25 +205,6 @@ impl<E: Engine> Client<E> {
     }
 }
 
-/// Sends a heartbeat and records the response.
-async fn heartbeat(
-    session: &Session,
-    followers: &Followers,
-    frame: Bytes,
-    sent: AppendInfo,
-) -> Result<AppendResult<TypeConfig>, PeerError> {
-    let sent_at = runtime::now();
-    let deadline = session.deadline * HEARTBEAT_DEADLINES;
-    let answer = session.link.call(Route::Heartbeat, frame, deadline).await?;
-    let (answer, stamp) = wire::append::decode_response(answer).map_err(PeerError::broken)?;
-    session.echo.record(stamp);
-    session.check_response(sent, &answer)?;
-    if !matches!(answer, Err(AppendError::HigherVote(_))) {
-        followers.record(session.link.peer().id.0, sent.term(), sent_at);
-    }
-    Ok(answer)
-}
-
 impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
     type SnapshotData = SnapshotData<E>;
 
@@ -237,30 +213,8 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
     ) -> Rpc<AppendResult<TypeConfig>> {
-        let sent = AppendInfo::of(&request);
-        let action = RPCTypes::AppendEntries;
-        // Repeat the notice in place of each heartbeat. The first one may be lost, and 0.4.0 forgets it at a restart.
-        self.control.notify_if_fenced();
-        self.control.fenced().map_err(|error| rpc_error(&error, action, &self.control))?;
-        let frame = wire::append::encode_request(&Append { request, pulse: self.control.pulse() });
-        let beat = self.heartbeats.send();
-        let session = self.control.clone();
-        let followers = Arc::clone(&self.followers);
-        let (sender, receiver) = oneshot::channel();
-        // This call must return by the time the next heartbeat is due, because openraft sends only one at a time.
-        // Otherwise one lost response could make the follower start an election. The request runs in its own task, so
-        // that a late response still counts.
-        runtime::spawn(async move {
-            // Ignore a send error: it means only that the response came after the receiver stopped waiting.
-            sender.send(heartbeat(&session, &followers, frame, sent).await).ok();
-        });
-        let answer = match runtime::timeout(option.hard_ttl(), receiver).await {
-            Ok(Ok(answer)) => answer,
-            Ok(Err(_)) | Err(_) => Err(PeerError::Timeout),
-        };
-        let answer = answer.map_err(|error| rpc_error(&error, action, &self.control))?;
-        beat.answered();
-        Ok(answer)
+        let answer = self.heartbeats.send(request, option.hard_ttl()).await;
+        answer.map_err(|error| rpc_error(&error, RPCTypes::AppendEntries, &self.control))
     }
 
     fn stream_append<'s, S>(
@@ -287,7 +241,13 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         request: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Rpc<VoteResponse<TypeConfig>> {
-        self.request_vote(Route::Vote, RPCTypes::Vote, &request).await
+        let sent_at = runtime::now();
+        let response = self.request_vote(Route::Vote, RPCTypes::Vote, &request).await?;
+        let term = store_vote(&request.vote).term;
+        let granted_at = response.vote_granted.then_some(sent_at);
+        let ballot = Ballot { term, granted_at, last: response.last_log_id };
+        self.control.followers.record_ballot(self.control.link.peer().id.0, ballot);
+        Ok(response)
     }
 
     async fn pre_vote(
@@ -295,6 +255,18 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         request: VoteRequest<TypeConfig>,
         _option: RPCOption,
     ) -> Rpc<VoteResponse<TypeConfig>> {
+        // openraft's timeouts are fixed when it starts, so the measured part of the timeout passes here.
+        let latency = &self.control.latency;
+        let own_vote = || self.log.vote().ok().flatten();
+        let vote = own_vote();
+        let delay = latency.election_delay(vote.map(|vote| vote.node));
+        if !delay.is_zero() {
+            runtime::sleep(delay).await;
+            if own_vote() != vote || latency.leader_silence().is_some_and(|silence| silence < delay) {
+                let error = PeerError::Unreachable("no election is needed any more".into());
+                return Err(rpc_error(&error, RPCTypes::PreVote, &self.control));
+            }
+        }
         self.request_vote(Route::PreVote, RPCTypes::PreVote, &request).await
     }
 

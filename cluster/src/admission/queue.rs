@@ -1,6 +1,6 @@
 //! The queue in front of Raft, with load shedding.
 //!
-//! Invariant: at most [`SLOTS`] proposals are inside Raft at once, and the others wait in FIFO order. A queue that
+//! Invariant: a limited number of proposals is inside Raft at once, and the others wait in FIFO order. A queue that
 //! never empties would make every request late. So if every proposal during one `INTERVAL` waits longer than `TARGET`,
 //! the queue starts to refuse proposals that waited too long. Nothing is written for a refused proposal. This is CoDel
 //! (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012) as adapted for servers (Maurer, "Fail at Scale",
@@ -10,12 +10,17 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use tally::units;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::runtime::{self, Instant};
 
-/// Maximum number of proposals inside Raft at once. It is enough for several large groups.
-const SLOTS: usize = 256;
+/// Maximum number of proposals inside Raft at once, if all voters are near. It is enough for several large groups.
+const SLOTS: u64 = 256;
+/// Further slots for each millisecond of round trip, for proposals that only wait for the network.
+const SLOTS_PER_MS: u64 = 16;
+/// A semaphore has a fixed size, so a slot is a share of its permits. This is also the highest number of slots.
+const PERMITS: u16 = 4_096;
 /// CoDel's target delay: a proposal may wait this long without indicating overload.
 const TARGET: Duration = Duration::from_millis(50);
 /// Load shedding starts once queueing delay has stayed above `TARGET` for this long. The backlog after an election
@@ -33,7 +38,7 @@ pub(crate) struct Queue {
 
 impl Default for Queue {
     fn default() -> Self {
-        Self { slots: Semaphore::new(SLOTS), delay: Mutex::default(), refused: AtomicU64::new(0) }
+        Self { slots: Semaphore::new(PERMITS.into()), delay: Mutex::default(), refused: AtomicU64::new(0) }
     }
 }
 
@@ -51,14 +56,23 @@ struct Delay {
 pub(crate) struct QueueOverload;
 
 impl Queue {
-    pub(crate) async fn enter(&self, deadline: Instant) -> Result<SemaphorePermit<'_>, QueueOverload> {
+    /// Waits for a slot. `distance` is the round trip to the nearest majority.
+    pub(crate) async fn enter(
+        &self,
+        distance: Duration,
+        deadline: Instant,
+    ) -> Result<SemaphorePermit<'_>, QueueOverload> {
+        let slots = SLOTS + SLOTS_PER_MS * units::millis(distance);
+        let share = u32::try_from(u64::from(PERMITS) / slots).unwrap_or_default().max(1);
         let began = runtime::now();
-        let slot = match self.slots.try_acquire() {
+        let slot = match self.slots.try_acquire_many(share) {
             Ok(slot) => Ok(slot),
-            Err(_) => match runtime::timeout(runtime::remaining(deadline), self.slots.acquire()).await {
-                Ok(Ok(slot)) => Ok(slot),
-                Ok(Err(_)) | Err(_) => Err(QueueOverload),
-            },
+            Err(_) => {
+                match runtime::timeout(runtime::remaining(deadline), self.slots.acquire_many(share)).await {
+                    Ok(Ok(slot)) => Ok(slot),
+                    Ok(Err(_)) | Err(_) => Err(QueueOverload),
+                }
+            }
         };
         let now = runtime::now();
         let waited = runtime::since(began);
@@ -126,12 +140,22 @@ mod tests {
         let deadline = later(runtime::now(), 1_000);
         let mut taken = Vec::new();
         for _ in 0..SLOTS {
-            taken.push(queue.enter(deadline).await.unwrap());
+            taken.push(queue.enter(Duration::ZERO, deadline).await.unwrap());
         }
         assert_eq!(queue.slots.available_permits(), 0);
-        assert_eq!(queue.enter(later(runtime::now(), 20)).await.err(), Some(QueueOverload));
+        assert_eq!(queue.enter(Duration::ZERO, later(runtime::now(), 20)).await.err(), Some(QueueOverload));
         assert_eq!(queue.refused(), 1);
-        let (first, ()) = tokio::join!(queue.enter(deadline), async { drop(taken.pop()) });
+        let (first, ()) = tokio::join!(queue.enter(Duration::ZERO, deadline), async { drop(taken.pop()) });
         assert!(first.is_ok());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn distant_voters_get_more_slots() {
+        let queue = Queue::default();
+        let mut taken = Vec::new();
+        while let Ok(slot) = queue.enter(Duration::from_millis(60), runtime::now()).await {
+            taken.push(slot);
+        }
+        assert_eq!(taken.len(), 1_365);
     }
 }

@@ -6,15 +6,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use openraft::async_runtime::watch::WatchReceiver as _;
 use store::Engine;
 use tally::ids::{AttachmentId, NodeId, hex};
 use tally::units;
 use tokio::sync::watch;
 
+use super::lane::{Lane, PartWindow};
 use super::{AttachmentFailure, Attachments, blocking, increment, unavailable};
 use crate::dial::Purpose;
 use crate::member::{Member, MemberRole};
+use crate::rpc::bulk::Trend;
+use crate::rpc::connection::Link;
 use crate::rpc::route::Route;
 use crate::rpc::wire;
 use crate::rpc::wire::attachments::{Part, PartResponse};
@@ -116,17 +120,17 @@ impl<E: Engine> Attachments<E> {
         first: Option<NodeId>,
         priority: Priority,
     ) -> Result<u64, AttachmentFailure> {
-        let slots = match priority {
-            Priority::Foreground => &self.fetches,
-            Priority::Background => &self.pulls,
+        let lane = match priority {
+            Priority::Foreground => &self.foreground,
+            Priority::Background => &self.background,
         };
-        let _slot = slots.acquire().await.map_err(unavailable)?;
+        let _slot = lane.fetches.acquire().await.map_err(unavailable)?;
         let mut outcome = AttachmentFailure::Unknown;
         for peer in self.sources(first) {
             if self.node.should_stop() {
                 return Err(unavailable("this node is stopping"));
             }
-            match self.fetch_from(&peer, id).await {
+            match self.fetch_from(&peer, id, lane).await {
                 Ok(size) => return Ok(size),
                 Err(AttachmentFailure::Unknown) => {}
                 Err(AttachmentFailure::Storage(text)) => return Err(AttachmentFailure::Storage(text)),
@@ -152,38 +156,75 @@ impl<E: Engine> Attachments<E> {
         sources
     }
 
-    async fn fetch_from(&self, peer: &Member, id: AttachmentId) -> Result<u64, AttachmentFailure> {
+    /// The first part gives the size. While the link is quick, the others are requested together, as far as the window
+    /// allows. A fetch keeps one place to its end, so that fetches on a slow link finish in order.
+    async fn fetch_from(
+        &self,
+        peer: &Member,
+        id: AttachmentId,
+        lane: &Lane,
+    ) -> Result<u64, AttachmentFailure> {
         let link = self.node.peers().link(peer, Purpose::Bulk);
+        let window = lane.window(peer.id);
+        let _own_place = window.enter().await.ok_or_else(|| unavailable("this node is stopping"))?;
+        let mut parts = vec![read_part(&link, &window, id, 0).await?];
+        let size = parts[0].response.size;
+        let mut offsets = (0..size).step_by(ATTACHMENT_PART_BYTES).skip(1).peekable();
+        let mut further_places = Vec::new();
         let mut writer = self.on_disk(|files| files.begin(ATTACHMENT_BYTES_MAX)).await?;
-        let mut offset = 0_u64;
         loop {
-            let length = u32::try_from(ATTACHMENT_PART_BYTES).unwrap_or(u32::MAX);
-            let request = wire::attachments::READ_REQUEST.encode(&Part { id, offset, length });
-            let answer = link.call(Route::AttachmentRead, request, PART_DEADLINE).await;
-            let answer = answer.map_err(unavailable)?;
-            let found = wire::attachments::READ_RESPONSE.decode(answer).map_err(unavailable)?;
-            let PartResponse { size, about, bytes } = found.ok_or(AttachmentFailure::Unknown)?;
-            let length = units::to_u64(bytes.len());
-            offset += length;
-            if length == 0 && offset < size {
-                return Err(unavailable("the peer's attachment ends early"));
-            }
-            let last = offset >= size;
+            let is_quick = parts.iter().all(|part| part.trend == Trend::Grow);
+            let last = offsets.peek().is_none();
+            let writing = lane.writes.acquire().await.map_err(unavailable)?;
             let at = self.storing_time();
             let step = blocking(move || {
-                writer.write(&bytes)?;
+                parts.iter().try_for_each(|part| writer.write(&part.response.bytes))?;
                 if last {
-                    return writer.finish_as(Some(id), &about, at).map(|_| None);
+                    return writer.finish_as(Some(id), &parts[0].response.about, at).map(|_| None);
                 }
                 Ok(Some(writer))
             });
-            match step.await? {
-                None => return Ok(offset),
-                Some(unfinished) => writer = unfinished,
-            }
+            let Some(unfinished) = step.await? else { return Ok(size) };
+            writer = unfinished;
+            drop(writing);
+            further_places.clear();
             if self.node.should_stop() {
                 return Err(unavailable("this node is stopping"));
             }
+            // Waiting for a further place could deadlock with another fetch.
+            let wanted = offsets.clone().skip(1).take_while(|_| is_quick);
+            further_places.extend(wanted.map_while(|_| window.try_enter()));
+            let batch: Vec<u64> = offsets.by_ref().take(1 + further_places.len()).collect();
+            parts =
+                try_join_all(batch.into_iter().map(|offset| read_part(&link, &window, id, offset))).await?;
         }
     }
+}
+
+/// A part that is not written yet.
+struct ReceivedPart {
+    response: PartResponse,
+    trend: Trend,
+}
+
+async fn read_part(
+    link: &Link,
+    window: &PartWindow,
+    id: AttachmentId,
+    offset: u64,
+) -> Result<ReceivedPart, AttachmentFailure> {
+    let length = u32::try_from(ATTACHMENT_PART_BYTES).unwrap_or(u32::MAX);
+    let request = wire::attachments::READ_REQUEST.encode(&Part { id, offset, length });
+    let asked_at = runtime::now();
+    // A failed fetch cancels its other requests, which says nothing about the connection.
+    let answer = link.ask(Route::AttachmentRead, request, PART_DEADLINE).await;
+    let answer = answer.inspect_err(|_| window.shrink()).map_err(unavailable)?;
+    let found = wire::attachments::READ_RESPONSE.decode(answer).map_err(unavailable)?;
+    let response = found.ok_or(AttachmentFailure::Unknown)?;
+    let expected = response.size.saturating_sub(offset).min(length.into());
+    if response.size > ATTACHMENT_BYTES_MAX || units::to_u64(response.bytes.len()) != expected {
+        return Err(unavailable("the peer's attachment has a wrong size"));
+    }
+    let trend = window.adapt(response.bytes.len(), runtime::since(asked_at));
+    Ok(ReceivedPart { response, trend })
 }

@@ -11,6 +11,7 @@ mod describe;
 mod fetch;
 mod hold;
 mod inventory;
+pub(crate) mod lane;
 mod pull;
 pub(crate) mod rule;
 mod scrub;
@@ -31,10 +32,11 @@ use tally::query::StateQueries as _;
 use tokio::sync::{Semaphore, watch};
 
 use self::backlog::Backlog;
+use self::lane::Lane;
 use crate::disk::DiskMonitor;
 use crate::local::LocalNode;
 use crate::runtime;
-use crate::settings::{ATTACHMENT_ANSWERS_MAX, ATTACHMENT_FETCHES_MAX, ATTACHMENT_PULLS_MAX};
+use crate::settings::ATTACHMENT_ANSWERS_MAX;
 use crate::types::TypeConfig;
 
 pub(crate) use hold::Holders;
@@ -81,6 +83,8 @@ pub struct AttachmentStatus {
     pub exact: bool,
     /// Number of attachments that are referenced by accepted forms but not stored here yet.
     pub missing: u64,
+    /// Whether `missing` is only 0 because the first scan has not found anything yet.
+    pub is_missing_unknown: bool,
     /// Number of missing attachments that no member stores, as of the last full scan.
     pub lost: u64,
     /// Number of local copies that were found damaged and are not replaced yet.
@@ -102,10 +106,9 @@ fn increment(counter: &AtomicU64) {
 pub(crate) struct Attachments<E: Engine> {
     node: Arc<LocalNode<E>>,
     disk: Arc<DiskMonitor<E>>,
-    /// Limits concurrent fetches that a caller is waiting for.
-    fetches: Semaphore,
-    /// Limits concurrent background fetches.
-    pulls: Semaphore,
+    /// Limits the fetches that a caller is waiting for.
+    foreground: Lane,
+    background: Lane,
     /// Limits how many attachment reads this node serves to its peers at once.
     answers: Semaphore,
     pending: Mutex<BTreeMap<AttachmentId, PendingFetch>>,
@@ -122,8 +125,8 @@ impl<E: Engine> Attachments<E> {
         Self {
             node,
             disk,
-            fetches: Semaphore::new(ATTACHMENT_FETCHES_MAX),
-            pulls: Semaphore::new(ATTACHMENT_PULLS_MAX),
+            foreground: Lane::foreground(),
+            background: Lane::background(),
             answers: Semaphore::new(ATTACHMENT_ANSWERS_MAX),
             pending: Mutex::default(),
             replicating: Mutex::default(),
@@ -150,6 +153,7 @@ impl<E: Engine> Attachments<E> {
             bytes: totals.bytes,
             exact: totals.exact,
             missing: backlog.missing(),
+            is_missing_unknown: backlog.lacking(1).is_none(),
             lost: backlog.lost(),
             damaged: files.quarantined_count(),
             scrubbed_total: self.scrubbed.load(Ordering::Relaxed),

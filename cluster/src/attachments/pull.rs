@@ -11,9 +11,10 @@ use tally::ids::{AttachmentId, NodeId};
 use tally::query::StateQueries as _;
 
 use super::backlog::{AbsentPage, Backlog, SweepStep};
+use super::lane::{PULLS_MAX, PULLS_MIN};
 use super::{AttachmentFailure, Attachments, transfer_time};
 use crate::runtime::{self, Instant};
-use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PULLS_MAX};
+use crate::settings::ATTACHMENT_NAMES_MAX;
 
 /// Interval between checks for newly referenced attachments.
 const ROUND: Duration = Duration::from_millis(500);
@@ -44,6 +45,7 @@ impl<E: Engine> Attachments<E> {
             return;
         }
         let mut after = None;
+        let mut width = PULLS_MIN;
         let mut sweeps = Sweeps::default();
         let mut idle_rounds = 0_u32;
         let mut rounds_to_skip = 0_u32;
@@ -69,7 +71,7 @@ impl<E: Engine> Attachments<E> {
                 rounds_to_skip -= 1;
                 continue;
             }
-            let (succeeded, failed) = self.pull_batch(&mut after).await;
+            let (succeeded, failed) = self.pull_batch(&mut after, &mut width).await;
             let unavailable = self.note_failed(&failed).await;
             if succeeded + unavailable > 0 {
                 // More may be waiting, and the batch has kept to the rate.
@@ -176,14 +178,23 @@ impl<E: Engine> Attachments<E> {
     }
 
     /// Fetches queued attachments for about one round. Returns the number of successes, and the failures.
-    async fn pull_batch(self: &Arc<Self>, after: &mut Option<AttachmentId>) -> (usize, Vec<AttachmentId>) {
+    /// `width` is the number of concurrent fetches. It grows while they fall short of the rate, as on a long link.
+    async fn pull_batch(
+        self: &Arc<Self>,
+        after: &mut Option<AttachmentId>,
+        width: &mut usize,
+    ) -> (usize, Vec<AttachmentId>) {
         let began = runtime::now();
         let batch = self.backlog.lock().next(*after, TRIED_MAX);
         let mut succeeded = 0;
         let mut failed = Vec::new();
         let mut bytes = 0;
-        for group in batch.chunks(ATTACHMENT_PULLS_MAX) {
+        let mut rest = batch.as_slice();
+        while !rest.is_empty() {
+            let group;
+            (group, rest) = rest.split_at(rest.len().min(*width));
             *after = group.last().copied();
+            let asked_at = runtime::now();
             let fetched = group.iter().map(|id| self.fetch_in_background(*id));
             for (id, fetched) in group.iter().zip(futures_util::future::join_all(fetched).await) {
                 match fetched {
@@ -195,6 +206,10 @@ impl<E: Engine> Attachments<E> {
                 }
             }
             let due = began + transfer_time(bytes, self.node.settings().attachment_rates.pull_bytes_per_s);
+            // A group that takes long has filled a slow link, and more fetches would only wait.
+            let is_quick = failed.is_empty() && runtime::since(asked_at) < ROUND;
+            let may_grow = is_quick && runtime::remaining(due).is_zero();
+            *width = if may_grow { *width * 2 } else { *width / 2 }.clamp(PULLS_MIN, PULLS_MAX);
             if !self.sleep(runtime::remaining(due)).await || runtime::since(began) >= ROUND {
                 break;
             }

@@ -148,14 +148,35 @@ impl<E: Engine> Greetings<E> {
         self.rounds.send_modify(|rounds| rounds.begun += 1);
         let mut peers = self.node.members();
         peers.retain(|member| member.id != self.node.id());
+        let latency = self.node.peers().latency();
+        let voters = self.node.configurations().into_iter().flatten().collect();
+        latency.begin_round(&peers.iter().map(|peer| peer.id).collect::<Vec<_>>(), voters);
         // Greet the peers concurrently, so that an unreachable peer does not delay the others. Each call has its own
         // deadline.
-        futures_util::future::join_all(peers.iter().map(|peer| self.greet(peer))).await;
+        futures_util::future::join_all(peers.iter().map(|peer| self.visit(peer))).await;
+        latency.log_change();
         self.rounds.send_modify(|rounds| {
             rounds.ended = rounds.begun;
             rounds.ended_at = Some(runtime::now());
         });
         !peers.is_empty()
+    }
+
+    /// Greets a peer, measures the round trip to it, and prepares for a failover.
+    async fn visit(&self, peer: &Member) {
+        let peers = self.node.peers();
+        let Some(report) = self.greet(peer).await else { return peers.latency().record_silence(peer.id) };
+        // The first greeting opens the connection, so its time is no round trip.
+        if peers.latency().round_trip(peer.id).is_none() {
+            self.greet(peer).await;
+        }
+        // A new leader and its followers would otherwise spend several round trips on connecting, while writes wait.
+        if peers.latency().distance().is_some() && !report.edge && !self.node.settings().edge {
+            let links = [Purpose::Append, Purpose::Forward].map(|purpose| peers.link(peer, purpose));
+            for link in links.into_iter().filter(|link| !link.is_connected()) {
+                runtime::spawn(async move { drop(hello::request(&link).await) });
+            }
+        }
     }
 
     /// Sleeps until the next round is due or requested.
@@ -193,11 +214,16 @@ impl<E: Engine> Greetings<E> {
         self.node.peers().update_address(member);
         let began = runtime::now();
         let began_ms = self.node.now().0;
-        let answer = hello::request(&self.node.peers().link(member, Purpose::Control)).await;
+        let link = self.node.peers().link(member, Purpose::Control);
+        let was_connected = link.is_connected();
+        let answer = hello::request(&link).await;
         let presence = &self.presence;
         let name = self.node.peers().runs().name(member.id);
         match answer {
             Ok(hello) => {
+                if was_connected {
+                    self.node.peers().latency().record_round_trip(member.id, runtime::since(began));
+                }
                 presence.answered(member, name.as_deref());
                 self.compare_lag(member.id);
                 let report = PeerReport::new(hello, began_ms, runtime::since(began));

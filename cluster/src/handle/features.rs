@@ -21,6 +21,7 @@ use crate::housekeeping::Housekeeping;
 use crate::leadership::LeaderTransfer;
 use crate::leadership::drain::{Drain, LeaderContact};
 use crate::leadership::eligibility::Eligibility;
+use crate::leadership::preference::Preference;
 use crate::leadership::tracker::LeaderTracker;
 use crate::local::LocalNode;
 use crate::membership::Membership;
@@ -76,6 +77,7 @@ pub(crate) struct Features<E: Engine> {
     pub(super) tracker: Arc<LeaderTracker<E>>,
     pub(crate) transfer: Arc<LeaderTransfer<E>>,
     pub(super) drain: Arc<Drain<E>>,
+    pub(crate) preference: Arc<Preference<E>>,
     pub(crate) reads: Arc<Reads<E>>,
     pub(crate) attachments: Arc<Attachments<E>>,
     pub(crate) proposals: Arc<Proposals<E>>,
@@ -112,6 +114,8 @@ impl<E: Engine> Features<E> {
             admission.clone(),
         ));
         let drain = Arc::new(Drain::new(node.clone(), fitness.clone(), transfer.clone(), contact.clone()));
+        let preference =
+            Arc::new(Preference::new(node.clone(), greetings.clone(), tracker.clone(), transfer.clone()));
 
         let reads = Arc::new(Reads::new(raft.clone(), node.clone(), freshness.clone(), fence.clone()));
         let attachments = Arc::new(Attachments::new(node.clone(), disk.clone()));
@@ -147,6 +151,7 @@ impl<E: Engine> Features<E> {
             tracker,
             transfer,
             drain,
+            preference,
             reads,
             attachments,
             proposals,
@@ -183,7 +188,7 @@ impl<E: Engine> Features<E> {
 
     /// Starts all background tasks and threads. If the start order changes, the same simulation seed produces a
     /// different run.
-    pub(super) fn spawn_tasks(&self, configured_election_max_ms: u64) -> io::Result<()> {
+    pub(super) fn spawn_tasks(&self) -> io::Result<()> {
         let Self { node, proposals, .. } = self;
         let monitor = || Arc::new(Monitor::new(node.clone(), self.fitness.clone(), self.transfer.clone()));
         sweeper::spawn(node.clone(), proposals.clone());
@@ -209,8 +214,8 @@ impl<E: Engine> Features<E> {
         let state = (monitor(), self.equality.clone());
         supervise("equality", state, |(monitor, equality)| monitor.watch_state(equality));
         party_totals::spawn(node.clone());
+        supervise("preference", self.preference.clone(), |own| async move { own.run().await });
         scrubber::spawn(&self.equality)?;
-        Watchdog::new(self.raft.clone(), node.clone(), self.admission.clone(), self.transfer.clone())
-            .spawn(configured_election_max_ms)
+        Watchdog::new(self.raft.clone(), node.clone(), self.admission.clone(), self.transfer.clone()).spawn()
     }
 }

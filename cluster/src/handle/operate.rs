@@ -3,13 +3,14 @@
 use store::Engine;
 use tally::command::Item;
 use tally::ids::NodeId;
+use tally::sites::{Sites, SitesChange};
 
 use super::Cluster;
 use super::features::Features;
 use crate::error::OperateError;
 use crate::fitness::Obstacle;
 use crate::member::{Change, Member};
-use crate::{bootstrap, level};
+use crate::{bootstrap, level, membership};
 
 impl<E: Engine> Cluster<E> {
     /// Transfers leadership away and keeps this node from leading until [`Cluster::resume`]. Returns the node that
@@ -77,7 +78,24 @@ impl<E: Engine> Cluster<E> {
         self.features().membership.change(Change::Move(member)).await.map(drop)
     }
 
-    /// Transfers leadership to `to`. The default is the eligible voter with the longest log. Returns the new leader.
+    /// The sites as this node has applied them. Empty if the state is unreadable.
+    pub fn sites(&self) -> Sites {
+        self.features().node.sites()
+    }
+
+    /// Changes the sites of members, or the sites that should lead. Needs feature level 10.
+    pub async fn set_sites(&self, change: SitesChange) -> Result<(), OperateError> {
+        let Features { raft, reads, proposals, .. } = self.features();
+        membership::sites::set(raft, reads, proposals, change).await
+    }
+
+    /// Records a report of a rollout, or its end. Leadership does not return to a preferred site during a rollout.
+    pub fn note_rollout(&self, is_running: bool) {
+        self.features().preference.note_rollout(is_running);
+    }
+
+    /// Transfers leadership to `to`. The default is an eligible voter at the best site, and there the one with the
+    /// longest log. Returns the new leader.
     pub async fn transfer(&self, to: Option<NodeId>) -> Result<NodeId, OperateError> {
         self.features().membership.change(Change::Transfer(to)).await
     }

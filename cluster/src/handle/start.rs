@@ -23,14 +23,14 @@ use crate::config::config;
 use crate::dial::Dial;
 use crate::error::{OperateError, StartError};
 use crate::freshness::Freshness;
+use crate::latency::Latency;
 use crate::local::LocalNode;
 use crate::rpc::clones::Runs;
 use crate::rpc::identity::LocalIdentity;
 use crate::rpc::peers::Peers;
 use crate::settings::Settings;
-use crate::timers::Timers;
 use crate::types::{TypeConfig, raft_log_id, raft_vote};
-use crate::{latency, runtime, simulation};
+use crate::{runtime, simulation};
 
 /// Longest wait for Raft's first response at startup.
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(10);
@@ -43,7 +43,7 @@ pub(crate) const REPLAYED_BYTES_MAX: u64 = 256 * 1024;
 impl<E: Engine> Cluster<E> {
     /// Starts Raft on a log and a state. Afterwards the node can serve peers and be elected.
     pub async fn start(
-        mut settings: Settings,
+        settings: Settings,
         log: Log<E>,
         machine: Machine<E>,
         dial: Arc<dyn Dial>,
@@ -52,9 +52,8 @@ impl<E: Engine> Cluster<E> {
         let worker = ApplyWorker::new(machine.clone(), settings.apply_inline).map_err(storage)?;
         let applied = worker.applied();
         let applied_bytes = worker.applied_bytes();
-        let peers = Arc::new(Peers::new(myself(&settings), dial, Runs::new(settings.run, &settings.name)));
-        let configured = settings.timers;
-        settings.timers = latency::fit(&settings, &machine, &peers).await;
+        let runs = Runs::new(settings.run, &settings.name);
+        let peers = Arc::new(Peers::new(myself(&settings), dial, runs, Latency::new(&settings)));
         let raft_config = Arc::new(config(&settings, machine.quarantine().is_none())?);
         let freshness = Arc::new(Freshness::new(applied.clone()));
         let replication = Replication::new(freshness);
@@ -65,11 +64,11 @@ impl<E: Engine> Cluster<E> {
             transfers: Arc::clone(&replication.transfers),
             heartbeats: Arc::clone(&replication.heartbeats),
             followers: Arc::clone(&replication.followers),
-            deadline: Duration::from_millis(settings.timers.election_min_ms),
             machine: machine.clone(),
             log: log.clone(),
         };
-        let log_store = LogStore { log: log.clone(), machine: machine.clone() };
+        let latency = Arc::clone(peers.latency());
+        let log_store = LogStore { log: log.clone(), machine: machine.clone(), latency };
         let state = StateMachine { worker, log: log.clone() };
         let raft = Raft::new(settings.node.0, raft_config, network, log_store, state).await;
         let raft = raft.map_err(storage)?;
@@ -77,12 +76,12 @@ impl<E: Engine> Cluster<E> {
         let node = Arc::new(LocalNode::new(settings, raft.clone(), log, machine, peers, applied));
         let features = Features::new(raft, node, replication, applied_bytes);
         let server = Arc::new(features.peer_server());
-        Self { inner: Arc::new(Inner { features, server }) }.begin(configured).await
+        Self { inner: Arc::new(Inner { features, server }) }.begin().await
     }
 
     /// Starts all background tasks.
-    async fn begin(self, configured: Timers) -> Result<Self, StartError> {
-        self.features().spawn_tasks(configured.election_max_ms).map_err(storage)?;
+    async fn begin(self) -> Result<Self, StartError> {
+        self.features().spawn_tasks().map_err(storage)?;
         self.verify_data().map_err(storage)?;
         // Until Raft has responded once, its metrics list no members, not even this node. If Raft fails instead of
         // responding, [`Self::failure`] has the reason.

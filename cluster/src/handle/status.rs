@@ -91,6 +91,11 @@ impl<E: Engine> Cluster<E> {
         self.features().replication.heartbeats.counts()
     }
 
+    /// The current timers, which follow the measured round trip and flush.
+    pub fn timers(&self) -> crate::Timers {
+        self.features().node.timers()
+    }
+
     /// Number of proposals that the queue in front of Raft has refused since startup.
     pub fn proposals_refused(&self) -> u64 {
         self.features().admission.queue().refused()
@@ -127,6 +132,7 @@ impl<E: Engine> Cluster<E> {
         let alive = node.alive();
         let membership = metrics.membership_config.membership();
         let voters = voters(membership);
+        let sites = node.sites();
         let myself = node.id();
         let applied = node.applied_index();
         let last_index = metrics.last_log_index.unwrap_or_default();
@@ -161,6 +167,8 @@ impl<E: Engine> Cluster<E> {
                 disk_pressure: disk.pressure_of(member.id),
                 lost_index: replication.fence.lost(&member),
                 clock_offset_ms: if own { Some(0) } else { report.map(|report| report.clock_offset_ms) },
+                site: sites.of(member.id).map(str::to_owned),
+                round_trip: node.peers().latency().round_trip(member.id),
                 member,
             }
         };

@@ -84,7 +84,7 @@ impl<E: Engine> Drain<E> {
     /// whole log, and then no other node can be elected. The drain ends only after several consecutive checks find no
     /// leader. One check is not enough: if this node itself has stalled, a live leader also seems silent.
     pub(crate) fn end_drain_without_leader(&self) {
-        let timers = self.node.settings().timers;
+        let timers = self.node.timers();
         let timeout = Duration::from_millis(LEADERLESS_ELECTIONS * timers.election_max_ms);
         let leaderless = self.fitness.has(Obstacle::Draining)
             && !self.node.settings().edge

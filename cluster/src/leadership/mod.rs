@@ -5,8 +5,10 @@
 
 pub(crate) mod drain;
 pub(crate) mod eligibility;
+pub(crate) mod preference;
 pub(crate) mod tracker;
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -55,6 +57,8 @@ pub(crate) struct LeaderTransfer<E: Engine> {
     followers: Arc<Followers>,
     admission: Arc<Admission>,
     requests: Notify,
+    /// Each running change of members holds a clone.
+    changes: Arc<()>,
 }
 
 impl<E: Engine> LeaderTransfer<E> {
@@ -65,7 +69,24 @@ impl<E: Engine> LeaderTransfer<E> {
         followers: Arc<Followers>,
         admission: Arc<Admission>,
     ) -> Self {
-        Self { raft, node, eligibility, followers, admission, requests: Notify::new() }
+        Self {
+            raft,
+            node,
+            eligibility,
+            followers,
+            admission,
+            requests: Notify::new(),
+            changes: Arc::default(),
+        }
+    }
+
+    /// Keeps leadership from returning to a preferred site while the guard lives. That would interrupt the change.
+    pub(crate) fn begin_change(&self) -> Arc<()> {
+        Arc::clone(&self.changes)
+    }
+
+    fn is_changing(&self) -> bool {
+        Arc::strong_count(&self.changes) > 1
     }
 
     /// Requests a leadership transfer, which the `Monitor` task then executes. Does not block, and can be called from
@@ -92,7 +113,7 @@ impl<E: Engine> LeaderTransfer<E> {
             }
             self.start_transfer(to).await?;
         }
-        let timeout = 3 * self.node.settings().timers.election_max_ms + 500;
+        let timeout = 3 * self.node.timers().election_max_ms + 500;
         let new_leader = self.wait_other_leader(Duration::from_millis(timeout)).await;
         new_leader.ok_or_else(|| OperateError::Unavailable(texts::successor_late()))
     }
@@ -118,7 +139,7 @@ impl<E: Engine> LeaderTransfer<E> {
     /// Chooses the successor. Returns `None` if this node has lost leadership. Waits up to three election timeouts for
     /// a candidate to answer, because a node that has just started might not answer yet.
     async fn successor(&self, to: Option<NodeId>) -> Result<Option<NodeId>, OperateError> {
-        let timers = self.node.settings().timers;
+        let timers = self.node.timers();
         let timeout = Duration::from_millis(3 * timers.election_max_ms);
         let heartbeat = Duration::from_millis(timers.heartbeat_ms);
         let began = runtime::now();
@@ -164,7 +185,7 @@ impl<E: Engine> LeaderTransfer<E> {
     /// or still starting. Peers without a control connection are omitted: the transfer message is sent only once, and
     /// would not reach them.
     pub(crate) fn answering(&self, metrics: &RaftMetrics) -> BTreeSet<u64> {
-        let within = Duration::from_millis(self.node.settings().timers.election_min_ms);
+        let within = Duration::from_millis(self.node.timers().election_min_ms);
         let mut answering = self.followers.within(metrics.current_term, within);
         answering.retain(|id| self.node.peers().has_control_connection(NodeId(*id)));
         answering.insert(self.node.id().0);
@@ -186,7 +207,12 @@ impl<E: Engine> LeaderTransfer<E> {
                 .copied()
                 .filter(|id| self.eligibility.unfit(NodeId(*id)).is_none())
                 .collect();
-            let best = quorum::successor(&voters, &fit, myself.0, |id| matched(metrics, id));
+            let sites = self.node.sites();
+            // A voter that lags would delay writes, so its site does not help it.
+            let rank = |id| if is_caught_up(metrics, id) { sites.rank(NodeId(id)) } else { usize::MAX };
+            let best = quorum::successor(&voters, &fit, myself.0, |id| {
+                matched(metrics, id).map(|index| (Reverse(rank(id)), index))
+            });
             let none = || OperateError::Precondition(texts::no_successor());
             return best.map(NodeId).ok_or_else(none);
         };
@@ -234,8 +260,7 @@ async fn step_down_after_transfer<E: Engine>(
     led: store::Vote,
     successor: NodeId,
 ) {
-    let Some(timeout_ms) = transfer.upgrade().map(|transfer| transfer.node.settings().timers.election_max_ms)
-    else {
+    let Some(timeout_ms) = transfer.upgrade().map(|transfer| transfer.node.timers().election_max_ms) else {
         return;
     };
     runtime::sleep(Duration::from_millis(timeout_ms)).await;
@@ -252,6 +277,12 @@ async fn step_down_after_transfer<E: Engine>(
             "leadership transfer timed out; this node does not lead any more"
         );
     }
+}
+
+/// Whether a peer's log is close enough to the leader's for a leadership transfer.
+fn is_caught_up(metrics: &RaftMetrics, id: u64) -> bool {
+    let last = metrics.last_log_index.unwrap_or_default();
+    matched(metrics, id).is_some_and(|index| last.saturating_sub(index) <= LAG_ENTRIES_MAX)
 }
 
 /// The current leader, if it has committed an entry in its own term.

@@ -84,11 +84,12 @@ impl<E: Engine> LeaderTracker<E> {
         if let Some(leader) = metrics.current_leader {
             self.leaderships.note(term, NodeId(leader), || self.node.now());
         }
+        let configurations = metrics.membership_config.membership().get_joint_config();
+        self.followers.set_configurations(configurations);
         let applied_term = metrics.last_applied.map(|id| store_log_id(id).term);
         if metrics.current_leader != Some(myself) || applied_term != Some(term) {
             return;
         }
-        let configurations = metrics.membership_config.membership().get_joint_config();
         if let Some(at) = self.followers.majority_at(myself, term, configurations) {
             self.freshness.acknowledged(at);
         }

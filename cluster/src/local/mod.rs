@@ -25,6 +25,7 @@ use crate::rpc::peers::Peers;
 use crate::runtime;
 use crate::settings::Settings;
 use crate::steady::SteadyClock;
+use crate::timers::Timers;
 use crate::types::{RaftMetrics, TypeConfig, named_members};
 
 /// The parts of this node that all components share.
@@ -72,6 +73,11 @@ impl<E: Engine> LocalNode<E> {
         &self.peers
     }
 
+    /// The current timers, which follow the measured round trip and flush.
+    pub(crate) fn timers(&self) -> Timers {
+        self.peers.latency().timers()
+    }
+
     /// Rate limits for log lines about peers, by topic.
     pub(crate) const fn reminders(&self) -> &Reminders<(NodeId, &'static str)> {
         &self.reminders
@@ -110,6 +116,11 @@ impl<E: Engine> LocalNode<E> {
     /// nodes, because that mode has the stricter checks.
     pub(crate) fn storage(&self) -> tally::storage::Storage {
         tally::query::StateQueries::storage(&self.view()).unwrap_or_default().storage
+    }
+
+    /// The sites of the nodes. Empty if the state is unreadable.
+    pub(crate) fn sites(&self) -> tally::sites::Sites {
+        tally::query::StateQueries::sites(&self.view()).unwrap_or_default()
     }
 
     /// The state machine. Callers use it for state hashes, snapshots and the list of changed regions.
@@ -178,7 +189,8 @@ impl<E: Engine> LocalNode<E> {
         metrics.membership_config.membership().get_joint_config().clone()
     }
 
-    /// This node and the members that acknowledged a message within three election timeouts.
+    /// This node and the members that acknowledged a message within three configured election timeouts.
+    /// Raft's times of acknowledgement already include the timers' extension (see `rpc::heartbeats`).
     pub(crate) fn alive(&self) -> BTreeSet<u64> {
         let metrics = self.metrics();
         let timeout = Duration::from_millis(3 * self.settings.timers.election_max_ms);

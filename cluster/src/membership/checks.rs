@@ -54,7 +54,7 @@ impl<E: Engine> Membership<E> {
     /// Refuses a change unless a majority of `target` is alive. A new leader has no heartbeat responses yet, so it
     /// waits for the first ones before it counts a node as down.
     pub(super) async fn refuse_dead_quorum(&self, target: &BTreeSet<u64>) -> Result<(), OperateError> {
-        let timers = self.node.settings().timers;
+        let timers = self.node.timers();
         let deadline = runtime::now() + Duration::from_millis(3 * timers.election_max_ms);
         loop {
             let heard = self.node.metrics().heartbeat.clone().unwrap_or_default();

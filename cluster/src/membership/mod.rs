@@ -4,6 +4,7 @@
 
 mod basis;
 mod checks;
+pub(crate) mod sites;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -82,6 +83,7 @@ impl<E: Engine> Membership<E> {
         if !self.node.is_leader() {
             return Err(OperateError::Unavailable(texts::not_the_leader()));
         }
+        let _change = self.transfer.begin_change();
         let done = async {
             match change {
                 Change::Add(member) => self.add_here(member).await,

@@ -4,6 +4,7 @@
 //! the outcome is unknown, never that nothing was written.
 
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use openraft::async_runtime::watch::WatchReceiver as _;
@@ -18,10 +19,14 @@ use super::attempt::Attempt;
 use crate::dial::Purpose;
 use crate::error::ProposeError;
 use crate::rpc::connection::PeerError;
+use crate::rpc::forwarding::Grouping;
 use crate::rpc::route::Route;
 use crate::rpc::wire;
 use crate::runtime::{self, Instant};
-use crate::settings::FORWARD_STREAM_LEVEL;
+use crate::settings::{FORWARD_STREAM_LEVEL, FORWARD_WINDOW_LEVEL, FRAMES_IN_FLIGHT_MAX, GROUP_WAIT_MS_MAX};
+
+/// A leader on Rakit 0.4.0 works on four groups at once. More groups would be smaller, and wait there.
+const OLD_GROUPING: Grouping = Grouping { wait: Duration::from_millis(GROUP_WAIT_MS_MAX), groups_max: 4 };
 
 impl<E: Engine> Proposals<E> {
     /// Sends a proposal to the leader. Gives up as soon as another leader is known, because the old leader may be
@@ -46,8 +51,14 @@ impl<E: Engine> Proposals<E> {
         let link = self.node.peers().link(&member, Purpose::Forward);
         let frame = wire::forward::encode_request(proposal);
         let timeout = runtime::remaining(deadline);
-        let call = if self.may_stream() {
-            Either::Left(self.forwarding.call(&link, frame, timeout))
+        let level = self.level();
+        let call = if level >= FORWARD_STREAM_LEVEL {
+            let grouping = if level >= FORWARD_WINDOW_LEVEL {
+                Grouping { wait: self.group_wait(leader), groups_max: FRAMES_IN_FLIGHT_MAX }
+            } else {
+                OLD_GROUPING
+            };
+            Either::Left(self.forwarding.call(&link, frame, grouping, timeout))
         } else {
             Either::Right(Box::pin(link.call(Route::Forward, frame, timeout)))
         };
@@ -75,15 +86,15 @@ impl<E: Engine> Proposals<E> {
         }
     }
 
-    /// Whether the feature level allows forwarding writes over one stream. Once true, the result is cached, because the
-    /// level never goes down.
-    fn may_stream(&self) -> bool {
-        if self.streams.load(Ordering::Relaxed) {
-            return true;
+    /// The feature level, as far as it matters for forwarding. The highest one is cached, because the level never goes
+    /// down.
+    fn level(&self) -> u32 {
+        if self.has_forward_window.load(Ordering::Relaxed) {
+            return FORWARD_WINDOW_LEVEL;
         }
-        let known = self.node.view().ledger().is_ok_and(|ledger| ledger.level >= FORWARD_STREAM_LEVEL);
-        self.streams.store(known, Ordering::Relaxed);
-        known
+        let level = self.node.view().ledger().map_or(0, |ledger| ledger.level);
+        self.has_forward_window.store(level >= FORWARD_WINDOW_LEVEL, Ordering::Relaxed);
+        level
     }
 
     /// Resolves when another node is known to lead.

@@ -34,6 +34,8 @@ type Committed = OneshotReceiverOf<TypeConfig, RaftLogId>;
 
 struct QueuedWrite {
     proposal: ProposalBytes,
+    /// The longest wait for the previous group.
+    wait: Duration,
     responder: WriteResponderOf<TypeConfig>,
     committed: Committed,
 }
@@ -51,12 +53,18 @@ impl Gatherer {
     }
 
     /// Writes one log entry, and returns its index and answers. An error says whether it may have been written.
-    pub(super) async fn write(&self, proposal: ProposalBytes) -> Result<(u64, Vec<Answer>), Attempt> {
+    pub(super) async fn write(
+        &self,
+        proposal: ProposalBytes,
+        wait: Duration,
+    ) -> Result<(u64, Vec<Answer>), Attempt> {
         let (responder, committed, answered) = ProgressResponder::new();
-        self.0.try_send(QueuedWrite { proposal, responder, committed }).map_err(|error| match error {
-            mpsc::error::TrySendError::Full(_) => Attempt::Refused(ProposeError::Overloaded),
-            mpsc::error::TrySendError::Closed(_) => Attempt::NotWritten,
-        })?;
+        self.0.try_send(QueuedWrite { proposal, wait, responder, committed }).map_err(
+            |error| match error {
+                mpsc::error::TrySendError::Full(_) => Attempt::Refused(ProposeError::Overloaded),
+                mpsc::error::TrySendError::Closed(_) => Attempt::NotWritten,
+            },
+        )?;
         match answered.await {
             Ok(Ok(response)) => Ok((response.log_id.index, response.data.0)),
             Ok(Err(ClientWriteError::ForwardToLeader(_))) => Err(Attempt::NotWritten),
@@ -83,9 +91,12 @@ async fn run<E: Engine>(
     queue: &mut mpsc::Receiver<QueuedWrite>,
 ) {
     let mut previous = None;
-    let mut group = Vec::new();
+    let mut group: Vec<QueuedWrite> = Vec::new();
     while queue.recv_many(&mut group, ITEMS_IN_FLIGHT_MAX).await > 0 {
-        if let Some(SubmittedGroup { committed, proposals, began }) = previous.take() {
+        let wait = group.first().map(|write| write.wait).unwrap_or_default();
+        if let Some(SubmittedGroup { committed, proposals, began }) =
+            previous.take().filter(|_| !wait.is_zero())
+        {
             // Wait until the previous batch of writes is applied. Waiting only for its commit would double the number
             // of batches.
             let done = async {
@@ -93,9 +104,9 @@ async fn run<E: Engine>(
                     drop(applied.wait_for(|applied| *applied >= id.index).await);
                 }
             };
-            runtime::timeout(Duration::from_millis(GROUP_WAIT_MS_MAX), done).await.ok();
+            let is_done = runtime::timeout(wait, done).await.is_ok();
             let elapsed_ms = units::millis(runtime::since(began));
-            if DELAY_AFTER_PROPOSALS.contains(&proposals) && DELAY_AFTER_MS.contains(&elapsed_ms) {
+            if is_done && DELAY_AFTER_PROPOSALS.contains(&proposals) && DELAY_AFTER_MS.contains(&elapsed_ms) {
                 runtime::sleep(COMMIT_DELAY).await;
             }
         }
@@ -103,7 +114,7 @@ async fn run<E: Engine>(
         let proposals = group.len();
         let began = runtime::now();
         // Submit the writes back to back: openraft combines all writes waiting in its channel into one append.
-        for QueuedWrite { proposal, responder, committed } in group.drain(..) {
+        for QueuedWrite { proposal, responder, committed, .. } in group.drain(..) {
             if raft.client_write_ff(proposal, Some(responder)).await.is_err() {
                 return;
             }

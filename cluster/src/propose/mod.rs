@@ -48,8 +48,8 @@ type Results = Vec<Result<Answer, ProposeError>>;
 pub(crate) struct Proposals<E: Engine> {
     gatherer: Gatherer,
     forwarding: Forwarding,
-    /// Whether writes may be forwarded to the leader over a stream. Set once the feature level allows it.
-    streams: AtomicBool,
+    /// Set once the feature level allows many groups of forwarded writes in flight.
+    has_forward_window: AtomicBool,
     node: Arc<LocalNode<E>>,
     admission: Arc<Admission>,
     checks: WriteChecks<E>,
@@ -70,7 +70,7 @@ impl<E: Engine> Proposals<E> {
         Self {
             gatherer,
             forwarding: Forwarding::default(),
-            streams: AtomicBool::new(false),
+            has_forward_window: AtomicBool::new(false),
             node,
             admission,
             checks,
@@ -123,6 +123,7 @@ impl<E: Engine> Proposals<E> {
             | Principal::Operator
             | Principal::Session { .. }
             | Principal::Import { .. }
+            | Principal::Resend { .. }
             | Principal::Sms { .. } => self.admission.enter(count, bytes),
         }
     }
@@ -218,16 +219,22 @@ impl<E: Engine> Proposals<E> {
         }
     }
 
+    fn group_wait(&self, leader: NodeId) -> Duration {
+        self.node.peers().latency().group_wait(leader, self.admission.in_flight().0)
+    }
+
     /// On the leader: stamps the proposal with this node's id and time, and writes it to Raft.
     async fn write_here(&self, proposal: &mut Proposal, deadline: Instant) -> Attempt {
+        let distance = self.node.peers().latency().commit_distance(None).unwrap_or_default();
         // Wait in the queue before the checks below, because their results could become stale during the wait. System
         // and operator entries skip the queue: they are few, and queued writes may depend on them.
         let _slot = match proposal.header.principal {
             Principal::System | Principal::Operator => None,
             Principal::Session { .. }
             | Principal::Import { .. }
+            | Principal::Resend { .. }
             | Principal::Sms { .. }
-            | Principal::Public => match self.admission.queue().enter(deadline).await {
+            | Principal::Public => match self.admission.queue().enter(distance, deadline).await {
                 Ok(slot) => Some(slot),
                 Err(QueueOverload) => return Attempt::Refused(ProposeError::Overloaded),
             },
@@ -247,7 +254,10 @@ impl<E: Engine> Proposals<E> {
         }
         let key = first_key(&proposal.items);
         let span = tracing::debug_span!("propose", key, items = proposal.items.len());
-        let write = self.gatherer.write(ProposalBytes(bytes)).instrument(span.clone());
+        let write = self
+            .gatherer
+            .write(ProposalBytes(bytes), self.group_wait(self.node.id()))
+            .instrument(span.clone());
         match runtime::timeout(runtime::remaining(deadline), write).await {
             Ok(Ok((index, answers))) => {
                 span.in_scope(|| trace_written(&proposal.items, index));

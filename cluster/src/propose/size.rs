@@ -104,6 +104,10 @@ pub(super) fn weight(item: &Item) -> usize {
         Command::SetSmsKey(key) => key.len(),
         Command::SetStorage { url, .. } => url.len(),
         Command::SetBucketIdentity { after, .. } => 2 * after.len(),
+        Command::SetSites(change) => {
+            let names = change.nodes.len() + change.preferred.as_ref().map_or(0, Vec::len);
+            names * (tally::sites::NAME_BYTES_MAX + 16)
+        }
         Command::ExpireSessions(sessions) => 16 * sessions.len(),
         Command::Observe(seen) => seen.iter().map(|observation| observation.username.len() + 32).sum(),
         Command::Amend { reason, .. } => reason.len(),

@@ -39,8 +39,13 @@ pub enum ReadMode {
     Linearizable,
 }
 
-/// Maximum number of concurrent read index requests. With two, one stuck request does not block all reads.
-const ROUNDS_MAX: usize = 2;
+/// Maximum number of concurrent read index requests if the majority is distant. A read that waited for an earlier round
+/// would lose up to a round trip.
+const ROUNDS_MAX: u16 = 64;
+/// If it is near, fewer rounds serve more reads each. With two, one stuck request does not block all reads.
+const NEAR_ROUNDS_MAX: u16 = 2;
+/// Half of the streams that a peer accepts on one connection, so that heartbeats never wait for a stream.
+const LEFTOVERS_MAX: usize = 512;
 const ROUND_DEADLINE: Duration = Duration::from_secs(1);
 /// Wait between two attempts when there is no leader.
 const RETRY: Duration = Duration::from_millis(10);
@@ -57,6 +62,8 @@ pub(crate) struct Reads<E: Engine> {
     pending: Mutex<Option<Round>>,
     /// Limits how many read index requests (rounds) run at the same time.
     slots: Arc<Semaphore>,
+    /// Limits the confirmations that still wait for a distant voter after a majority has answered.
+    leftovers: Arc<Semaphore>,
 }
 
 impl<E: Engine> Reads<E> {
@@ -72,7 +79,8 @@ impl<E: Engine> Reads<E> {
             freshness,
             fence,
             pending: Mutex::new(None),
-            slots: Arc::new(Semaphore::new(ROUNDS_MAX)),
+            slots: Arc::new(Semaphore::new(ROUNDS_MAX.into())),
+            leftovers: Arc::new(Semaphore::new(LEFTOVERS_MAX)),
         }
     }
 
@@ -139,13 +147,18 @@ impl<E: Engine> Reads<E> {
         let reads = Arc::clone(self);
         let slots = Arc::clone(&self.slots);
         let round = async move {
-            let _slot = slots.acquire_owned().await.ok()?;
+            let share = if reads.is_distant() { 1 } else { ROUNDS_MAX / NEAR_ROUNDS_MAX };
+            let _slot = slots.acquire_many_owned(share.into()).await.ok()?;
             reads.close_round();
             runtime::timeout(ROUND_DEADLINE, reads.ask_index()).await.ok().flatten()
         };
         let round = round.boxed().shared();
         *pending = Some(round.clone());
         round
+    }
+
+    fn is_distant(&self) -> bool {
+        self.node.peers().latency().commit_distance(self.node.leader()).is_some()
     }
 
     /// Stops reads from joining the pending round, which is about to start. Later reads join a new round.
@@ -167,7 +180,8 @@ impl<E: Engine> Reads<E> {
 
     /// On the leader: returns the read index once a majority has confirmed that this node still leads.
     async fn own_read_index(&self) -> Option<u64> {
-        let linearizer = self.raft.get_read_linearizer(ReadPolicy::ReadIndex).await.ok()?;
+        // This policy gives the index without a message. The lease proves nothing here: `is_followed` does.
+        let linearizer = self.raft.get_read_linearizer(ReadPolicy::LeaseRead).await.ok()?;
         let read = store_log_id(*linearizer.read_log_id().log_id());
         self.is_followed(read.term).await.then_some(read.index)
     }
@@ -175,7 +189,15 @@ impl<E: Engine> Reads<E> {
     /// Returns a read index for a follower. The request is batched with the leader's own reads, so that they all share
     /// one round of leadership confirmation.
     pub(crate) async fn read_index_for_peer(self: &Arc<Self>) -> Option<u64> {
-        if self.node.is_leader() { self.join_round().await } else { None }
+        if !self.node.is_leader() {
+            return None;
+        }
+        let index = self.join_round().await?;
+        // The follower needs the commit index, which `rpc::pacing` may hold back for longer than a short round trip.
+        if !self.is_distant() {
+            self.raft.trigger().heartbeat().await.ok()?;
+        }
+        Some(index)
     }
 
     async fn wait_applied(&self, index: u64, deadline: Instant) -> bool {

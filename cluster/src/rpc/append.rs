@@ -1,4 +1,4 @@
-//! Replicates entries to a follower over one HTTP/2 stream, with a few pipelined appends.
+//! Replicates entries to a follower over one HTTP/2 stream. Appends are pipelined, up to a limit in bytes.
 //!
 //! Invariant: responses arrive in request order. If a response is overdue while appends are in flight, the connection
 //! is reset.
@@ -14,7 +14,7 @@ use futures_util::stream::unfold;
 use openraft::RPCTypes;
 use openraft::base::BoxStream;
 use openraft::errors::{NetworkError, RPCError, Timeout, Unreachable};
-use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult, ConflictHint};
 use tokio::sync::mpsc;
 
 use super::batch::BatchLimit;
@@ -25,9 +25,11 @@ use super::pacing::{Requests, paced};
 use super::route::Route;
 use super::wire;
 use super::wire::append::Append;
+use crate::followers::Followers;
 use crate::freshness::{Echo, Freshness, Pulse};
+use crate::latency::Latency;
 use crate::runtime;
-use crate::settings::APPENDS_IN_FLIGHT_MAX;
+use crate::settings::FRAMES_IN_FLIGHT_MAX;
 use crate::types::{TypeConfig, store_vote};
 
 type Output = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
@@ -41,14 +43,19 @@ pub(crate) struct Session {
     pub(crate) fence: Arc<Fence>,
     pub(crate) batch: Arc<BatchLimit>,
     pub(crate) node: u64,
-    /// Base timeout for a response. The transfer time of the bytes in flight is added to it.
-    pub(crate) deadline: Duration,
+    pub(crate) latency: Arc<Latency>,
+    pub(crate) followers: Arc<Followers>,
 }
 
 impl Session {
     /// The `Pulse` to send with the next append. The follower uses it to tell how stale its state may be.
     pub(crate) fn pulse(&self) -> Pulse {
         self.echo.pulse(&self.freshness)
+    }
+
+    /// Base timeout for a response of the peer.
+    pub(crate) fn deadline(&self) -> Duration {
+        self.latency.deadline(self.link.peer().id)
     }
 
     /// Fails if the peer is fenced. A peer is fenced when it loses entries that it has acknowledged.
@@ -94,7 +101,7 @@ impl Session {
     pub(crate) fn notify_if_fenced(&self) {
         let Some(index) = self.fence.lost(self.link.peer()) else { return };
         let link = Arc::clone(&self.link);
-        let deadline = self.deadline;
+        let deadline = self.deadline();
         runtime::spawn(async move {
             if let Err(error) = link.call(Route::Fenced, wire::query::FENCED.encode(&index), deadline).await {
                 tracing::debug!(%error, peer = link.peer().id.0, "a fenced peer could not be notified");
@@ -116,6 +123,10 @@ impl AppendInfo {
         self.term
     }
 
+    pub(crate) fn age(&self) -> Duration {
+        runtime::since(self.at)
+    }
+
     pub(crate) fn of(request: &AppendEntriesRequest<TypeConfig>) -> Self {
         Self {
             term: store_vote(&request.vote).term,
@@ -134,67 +145,65 @@ pub(crate) fn rpc_error(error: &PeerError, action: RPCTypes, session: &Session) 
             action,
             id: session.node,
             target: session.link.peer().id.0,
-            timeout: session.deadline,
+            timeout: session.deadline(),
         }),
     }
 }
 
-/// Sends the requests from `input`, with a limited number in flight, and yields the responses in order.
+/// Sends the requests from `input`, with a limited number of bytes in flight, and yields the responses in order.
 pub(crate) async fn pipelined(
     session: Session,
-    mut input: Requests,
+    input: Requests,
 ) -> Result<BoxStream<'static, Output>, RPCError<TypeConfig>> {
+    let mut input = paced(input);
     // Connect only once there is a request. `input` can end without one, or stay empty while the leader has no quorum.
     let Some(first) = input.next().await else {
         return Ok(Box::pin(futures_util::stream::empty()));
     };
-    let input = paced(Box::pin(futures_util::stream::once(std::future::ready(first)).chain(input)));
     session.fenced().map_err(|error| rpc_error(&error, RPCTypes::AppendEntries, &session))?;
-    let opened = session.link.open(Route::Append, session.deadline).await;
-    let (sender, answers) = opened.map_err(|error| rpc_error(&error, RPCTypes::AppendEntries, &session))?;
-    let pipeline = Pipeline {
+    let (sender, frames) = mpsc::channel(FRAMES_IN_FLIGHT_MAX);
+    let mut window = Window {
         session,
-        input: Some(input),
         sender: Some(sender),
-        answers,
         waiting: VecDeque::new(),
         in_flight: VecDeque::new(),
+        bytes: 0,
+        progressed_at: runtime::now(),
     };
+    // The first append does not wait for the stream to open, which would cost a new leader a round trip.
+    window.take(first);
+    let opened = window.session.link.open(Route::Append, frames, window.timeout()).await;
+    let answers = opened.map_err(|error| rpc_error(&error, RPCTypes::AppendEntries, &window.session))?;
+    window.progressed_at = runtime::now();
+    let pipeline = Pipeline { input: Some(input), answers, window };
     Ok(Box::pin(unfold(Some(pipeline), |pipeline| async move { pipeline?.step().await })))
 }
 
 struct Pipeline {
-    session: Session,
     input: Option<Requests>,
-    sender: Option<mpsc::Sender<Bytes>>,
     answers: Frames,
-    /// Unsent parts of openraft's latest append.
-    waiting: VecDeque<AppendEntriesRequest<TypeConfig>>,
-    /// The appends in flight, oldest first.
-    in_flight: VecDeque<AppendInfo>,
+    window: Window,
 }
 
 impl Pipeline {
     /// Runs until the next response arrives, the input ends, or the stream fails.
     async fn step(mut self) -> Option<(Output, Option<Self>)> {
         loop {
-            if self.in_flight.is_empty() {
-                match self.input.as_mut()?.next().await {
-                    Some(request) => self.take(request),
-                    None => return None,
-                }
+            if self.window.in_flight.is_empty() {
+                self.window.take(self.input.as_mut()?.next().await?);
                 continue;
             }
-            match runtime::timeout(self.timeout(), self.advance()).await {
+            let timeout = runtime::remaining(self.window.progressed_at + self.window.timeout());
+            match runtime::timeout(timeout, self.advance()).await {
                 Ok(Ok(Some(answer))) => {
                     let continues = answer.is_ok();
                     return Some((Ok(answer), continues.then_some(self)));
                 }
                 Ok(Ok(None)) => {}
-                Ok(Err(error)) => return Some((Err(self.failed(&error)), None)),
+                Ok(Err(error)) => return Some((Err(self.window.failed(&error)), None)),
                 Err(_) => {
-                    self.session.link.reset();
-                    return Some((Err(self.failed(&PeerError::Timeout)), None));
+                    self.window.session.link.reset();
+                    return Some((Err(self.window.failed(&PeerError::Timeout)), None));
                 }
             }
         }
@@ -202,49 +211,64 @@ impl Pipeline {
 
     /// Waits for a new request or a response, and handles it. Returns the response, or `None` if the event was not one.
     async fn advance(&mut self) -> Result<Option<AppendResult<TypeConfig>>, PeerError> {
-        let has_capacity = self.in_flight.len() < APPENDS_IN_FLIGHT_MAX && self.waiting.is_empty();
-        let answer = match self.input.as_mut().filter(|_| has_capacity) {
+        let has_capacity = self.window.has_capacity() && self.window.waiting.is_empty();
+        let event = match self.input.as_mut().filter(|_| has_capacity) {
             Some(input) => {
+                // Responses go first, or a steady input would hold back the commit until the window is full.
                 let answer = std::pin::pin!(self.answers.next());
-                match select(input.next(), answer).await {
-                    Either::Left((request, _)) => Either::Left(request),
-                    Either::Right((answer, _)) => Either::Right(answer),
+                match select(answer, input.next()).await {
+                    Either::Left((answer, _)) => Either::Left(answer),
+                    Either::Right((request, _)) => Either::Right(request),
                 }
             }
-            None => Either::Right(self.answers.next().await),
+            None => Either::Left(self.answers.next().await),
         };
-        let answer = match answer {
-            Either::Left(Some(request)) => {
-                self.take(request);
-                return Ok(None);
+        match event {
+            Either::Left(frame) => {
+                let frame = frame.map_err(PeerError::broken)?;
+                let frame = frame.ok_or_else(|| PeerError::Broken("the peer ended the stream".into()))?;
+                return self.window.answered(frame).map(Some);
             }
-            Either::Left(None) => {
+            Either::Right(Some(request)) => self.window.take(request),
+            Either::Right(None) => {
                 self.input = None;
-                self.sender = None;
-                return Ok(None);
+                self.window.sender = None;
             }
-            Either::Right(answer) => answer,
-        };
-        let frame = answer.map_err(PeerError::broken)?;
-        let frame = frame.ok_or_else(|| PeerError::Broken("the peer ended the stream".into()))?;
-        let (answer, stamp) = wire::append::decode_response(frame).map_err(PeerError::broken)?;
-        self.session.echo.record(stamp);
-        if let Some(sent) = self.in_flight.pop_front() {
-            self.session.check_response(sent, &answer)?;
-            self.session.batch.answered(sent.bytes, runtime::since(sent.at));
         }
-        self.send_waiting();
-        Ok(Some(answer))
+        Ok(None)
+    }
+}
+
+/// The appends that are in flight on one stream, and those that wait for capacity.
+struct Window {
+    session: Session,
+    sender: Option<mpsc::Sender<Bytes>>,
+    /// Unsent parts of openraft's latest append.
+    waiting: VecDeque<AppendEntriesRequest<TypeConfig>>,
+    /// Oldest first.
+    in_flight: VecDeque<AppendInfo>,
+    /// The size of the appends in flight.
+    bytes: usize,
+    /// When the last response came, or an idle stream got an append.
+    progressed_at: runtime::Instant,
+}
+
+impl Window {
+    fn has_capacity(&self) -> bool {
+        self.in_flight.len() < FRAMES_IN_FLIGHT_MAX && self.bytes < self.session.batch.window_bytes()
     }
 
-    /// Splits openraft's request into smaller appends. Sends as many as the in-flight limit allows; the rest wait.
+    /// Splits openraft's request into smaller appends. Sends as many as the window allows; the rest wait.
     fn take(&mut self, request: AppendEntriesRequest<TypeConfig>) {
+        if self.in_flight.is_empty() {
+            self.progressed_at = runtime::now();
+        }
         self.waiting = self.session.batch.split(request);
         self.send_waiting();
     }
 
     fn send_waiting(&mut self) {
-        while self.in_flight.len() < APPENDS_IN_FLIGHT_MAX {
+        while self.has_capacity() {
             let Some(part) = self.waiting.pop_front() else { return };
             self.send(part);
         }
@@ -254,6 +278,7 @@ impl Pipeline {
         let sent = AppendInfo::of(&request);
         let pulse = self.session.pulse();
         let frame = wire::append::encode_request(&Append { request, pulse });
+        self.bytes += frame.len();
         self.in_flight.push_back(AppendInfo { bytes: frame.len(), ..sent });
         // The channel's capacity equals the limit on appends in flight, so the channel is full only if the connection
         // is stuck. The response timeout then ends the session.
@@ -262,19 +287,34 @@ impl Pipeline {
         }
     }
 
-    fn bytes_in_flight(&self) -> usize {
-        self.in_flight.iter().map(|sent| sent.bytes).sum()
+    fn answered(&mut self, frame: Bytes) -> Result<AppendResult<TypeConfig>, PeerError> {
+        let (mut answer, stamp) = wire::append::decode_response(frame).map_err(PeerError::broken)?;
+        let session = &self.session;
+        session.echo.record(stamp);
+        self.progressed_at = runtime::now();
+        if let Some(sent) = self.in_flight.pop_front() {
+            self.bytes -= sent.bytes;
+            session.check_response(sent, &answer)?;
+            session.batch.answered(sent.bytes, sent.age());
+            // The frame has no hint, but the peer's vote named its last entry. Without it, a new leader would search
+            // the whole log for the last shared entry, at one round trip for each step.
+            let last = session.followers.take_last_entry(session.link.peer().id.0, sent.term);
+            if let Err(AppendError::Conflict { hint, .. }) = &mut answer {
+                *hint = last.map(|last| ConflictHint::new(vec![last]));
+            }
+        }
+        self.send_waiting();
+        Ok(answer)
     }
 
     fn timeout(&self) -> Duration {
-        self.session.deadline + self.session.batch.transfer_time(self.bytes_in_flight())
+        self.session.deadline() + self.session.batch.transfer_time(self.bytes)
     }
 
     fn failed(&self, error: &PeerError) -> RPCError<TypeConfig> {
         let peer = self.session.link.peer().id.0;
-        let bytes = self.bytes_in_flight();
-        tracing::debug!(peer, bytes, %error, "a stream of entries failed");
-        self.session.batch.failed(bytes);
+        tracing::debug!(peer, bytes = self.bytes, %error, "a stream of entries failed");
+        self.session.batch.failed(self.bytes);
         rpc_error(error, RPCTypes::AppendEntries, &self.session)
     }
 }

@@ -11,7 +11,7 @@ use openraft::EntryPayload;
 use openraft::raft::AppendEntriesRequest;
 use tally::units;
 
-use crate::settings::APPEND_BYTES_MAX;
+use crate::settings::{APPEND_BYTES_MAX, APPENDS_IN_FLIGHT_MAX};
 use crate::types::{RaftEntry, TypeConfig};
 
 /// The append size limit never drops below this. For a smaller append, the round trip takes longer than the transfer.
@@ -43,6 +43,11 @@ impl Default for BatchLimit {
 impl BatchLimit {
     fn bytes(&self) -> usize {
         self.0.load(Ordering::Relaxed)
+    }
+
+    /// No further append is sent while this many bytes are in flight.
+    pub(crate) fn window_bytes(&self) -> usize {
+        self.bytes() * APPENDS_IN_FLIGHT_MAX
     }
 
     /// Records that the stream failed. A failure with few bytes in flight says nothing about the link's speed and is

@@ -22,7 +22,6 @@ use super::route::Route;
 use crate::dial::{BoxedIo, Dial, Purpose};
 use crate::member::{Member, MemberRole};
 use crate::runtime::{self, Executor, Instant};
-use crate::settings::APPENDS_IN_FLIGHT_MAX;
 use crate::simulation;
 
 const CONNECT_DEADLINE: Duration = Duration::from_secs(2);
@@ -30,8 +29,8 @@ const RETRY_MS_MIN: u64 = 20;
 const RETRY_MS_MAX: u64 = 200;
 const KEEP_ALIVE: Duration = Duration::from_secs(1);
 const UNANSWERED_MAX: u32 = 8;
-/// HTTP/2 window. Fits several appends, so that flow control does not stall the pipeline.
-pub(crate) const WINDOW_BYTES: u32 = 8 * 1024 * 1024;
+/// HTTP/2 window. A receiver returns credit only after it has read up to half of it, so this keeps 8 MiB in flight.
+pub(crate) const WINDOW_BYTES: u32 = 16 * 1024 * 1024;
 /// When a peer refuses a call, its error text is truncated to this many bytes.
 const REFUSAL_BYTES_MAX: usize = 1_000;
 
@@ -145,17 +144,16 @@ impl Link {
         CallGuard { link: self, answered: false }.record(result.unwrap_or(Err(PeerError::Timeout)))
     }
 
-    /// Opens a stream of frames in both directions.
+    /// Opens a stream of frames in both directions. Frames that `frames` already holds travel with the request.
     pub(crate) async fn open(
         &self,
         route: Route,
+        frames: mpsc::Receiver<Bytes>,
         deadline: Duration,
-    ) -> Result<(mpsc::Sender<Bytes>, Frames), PeerError> {
-        let (frames, receiver) = mpsc::channel(APPENDS_IN_FLIGHT_MAX);
+    ) -> Result<Frames, PeerError> {
         let unanswered = CallGuard { link: self, answered: false };
-        let opened = runtime::timeout(deadline, self.request(route, PeerBody::Stream(receiver))).await;
-        let body = unanswered.record(opened.unwrap_or(Err(PeerError::Timeout)))?;
-        Ok((frames, Frames::new(body)))
+        let opened = runtime::timeout(deadline, self.request(route, PeerBody::Stream(frames))).await;
+        unanswered.record(opened.unwrap_or(Err(PeerError::Timeout))).map(Frames::new)
     }
 
     /// Drops the connection. Calls in flight fail, and the next call reconnects.

@@ -17,18 +17,26 @@ use super::connection::{Link, PeerError};
 use super::route::Route;
 use super::wire::{self, Kind};
 use crate::runtime::{self, Instant};
-use crate::settings::{
-    APPENDS_IN_FLIGHT_MAX, GROUP_WAIT_MS_MAX, ITEMS_IN_FLIGHT_MAX, PROPOSE_DEADLINE_MS, SPLIT_BYTES,
-};
+use crate::settings::{FRAMES_IN_FLIGHT_MAX, ITEMS_IN_FLIGHT_MAX, PROPOSE_DEADLINE_MS, SPLIT_BYTES};
 
 /// The leader answers within its own deadline. A stream that stays silent for longer is dead.
 const SILENCE_MAX: Duration = Duration::from_millis(PROPOSE_DEADLINE_MS + 1_000);
 
 type Reply = oneshot::Sender<Result<Bytes, PeerError>>;
 
+/// How forwarded writes are grouped.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Grouping {
+    /// The longest wait for the previous group's responses.
+    pub(crate) wait: Duration,
+    /// The most groups in flight, up to [`FRAMES_IN_FLIGHT_MAX`]. Admission control limits their bytes.
+    pub(crate) groups_max: usize,
+}
+
 /// The frame of one forwarded proposal.
 struct Call {
     frame: Bytes,
+    grouping: Grouping,
     reply: Reply,
 }
 
@@ -42,10 +50,11 @@ impl Forwarding {
         &self,
         link: &Arc<Link>,
         frame: Bytes,
+        grouping: Grouping,
         deadline: Duration,
     ) -> Result<Bytes, PeerError> {
         let (reply, response) = oneshot::channel();
-        self.enqueue(link, Call { frame, reply })?;
+        self.enqueue(link, Call { frame, grouping, reply })?;
         let response = runtime::timeout(deadline, response).await.map_err(|_| PeerError::Timeout)?;
         response.unwrap_or_else(|_| Err(PeerError::Broken("the stream was lost".into())))
     }
@@ -64,9 +73,10 @@ impl Forwarding {
 
 async fn run(link: Arc<Link>, mut queue: mpsc::Receiver<Call>) {
     let mut unsent = VecDeque::new();
-    let error = match link.open(Route::ForwardStream, SILENCE_MAX).await {
-        Ok((sender, responses)) => {
-            let mut stream = Stream { sender, responses, in_flight: VecDeque::new() };
+    let (sender, frames) = mpsc::channel(FRAMES_IN_FLIGHT_MAX);
+    let error = match link.open(Route::ForwardStream, frames, SILENCE_MAX).await {
+        Ok(responses) => {
+            let mut stream = Stream { sender, responses, in_flight: VecDeque::new(), groups_max: 1 };
             let error = stream.serve(&mut queue, &mut unsent).await;
             if matches!(error, PeerError::Timeout) {
                 link.reset();
@@ -90,6 +100,8 @@ struct Stream {
     responses: Frames,
     /// One item per unanswered frame, oldest first: the reply channels of its writes, and the time it was sent.
     in_flight: VecDeque<(Vec<Reply>, Instant)>,
+    /// From the latest call.
+    groups_max: usize,
 }
 
 impl Stream {
@@ -107,7 +119,7 @@ impl Stream {
         queue: &mut mpsc::Receiver<Call>,
         unsent: &mut VecDeque<Call>,
     ) -> Result<(), PeerError> {
-        if self.in_flight.len() >= APPENDS_IN_FLIGHT_MAX {
+        if self.in_flight.len() >= self.groups_max {
             return self.receive().await;
         }
         if unsent.is_empty() {
@@ -115,16 +127,19 @@ impl Stream {
                 Either::Left((received, _)) => return received,
                 Either::Right((call, _)) => call,
             };
-            match call {
-                Some(call) => unsent.push_back(call),
+            let wait = match call {
+                Some(call) => {
+                    let Grouping { wait, groups_max } = call.grouping;
+                    self.groups_max = groups_max;
+                    unsent.push_back(call);
+                    wait
+                }
                 None if self.in_flight.is_empty() => return Err(PeerError::Unreachable("replaced".into())),
                 None => return self.receive().await,
-            }
+            };
             // Wait briefly for the previous group's responses, so that more writes join this group.
-            if !self.in_flight.is_empty() {
-                runtime::timeout(Duration::from_millis(GROUP_WAIT_MS_MAX), self.receive())
-                    .await
-                    .unwrap_or(Ok(()))?;
+            if !self.in_flight.is_empty() && !wait.is_zero() {
+                runtime::timeout(wait, self.receive()).await.unwrap_or(Ok(()))?;
             }
             unsent.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(ITEMS_IN_FLIGHT_MAX));
         }
@@ -137,7 +152,7 @@ impl Stream {
         let mut frames = Vec::new();
         let mut replies = Vec::new();
         let mut bytes = 0_usize;
-        while let Some(Call { frame, reply }) = unsent.pop_front_if(|_| bytes < SPLIT_BYTES) {
+        while let Some(Call { frame, reply, .. }) = unsent.pop_front_if(|_| bytes < SPLIT_BYTES) {
             if !reply.is_closed() {
                 bytes += frame.len();
                 frames.push(frame);

@@ -6,6 +6,8 @@
 pub(crate) mod append;
 pub(crate) mod batch;
 pub(crate) mod body;
+pub(crate) mod bulk;
+pub(crate) mod chunks;
 pub(crate) mod clones;
 pub(crate) mod connection;
 pub(crate) mod fence;

@@ -2,7 +2,7 @@
 //!
 //! openraft sends each new commit index at once, in a separate append, so the follower applies many tiny batches. Under
 //! a steady stream of writes, this module instead piggybacks the commit index on later entries, once per [`INTERVAL`].
-//! Linearizable reads are not delayed, because their heartbeats carry the commit index.
+//! A linearizable read does not wait for that if the majority is near: it causes a heartbeat, which carries the index.
 //!
 //! Invariant: entries are never delayed. A commit index is delayed only under steady writes, by at most two intervals.
 

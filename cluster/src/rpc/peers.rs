@@ -12,6 +12,7 @@ use super::clones::Runs;
 use super::connection::Link;
 use super::identity::{LocalIdentity, NewestEpoch};
 use crate::dial::{Dial, Purpose};
+use crate::latency::Latency;
 use crate::member::Member;
 
 pub(crate) struct Peers {
@@ -20,11 +21,17 @@ pub(crate) struct Peers {
     links: Mutex<BTreeMap<(NodeId, Purpose), Arc<Link>>>,
     newest_epoch: Arc<NewestEpoch>,
     runs: Arc<Runs>,
+    latency: Arc<Latency>,
 }
 
 impl Peers {
-    pub(crate) fn new(myself: LocalIdentity, dial: Arc<dyn Dial>, runs: Runs) -> Self {
-        Self { myself, dial, links: Mutex::default(), newest_epoch: Arc::default(), runs: Arc::new(runs) }
+    pub(crate) fn new(myself: LocalIdentity, dial: Arc<dyn Dial>, runs: Runs, latency: Latency) -> Self {
+        let (runs, latency) = (Arc::new(runs), Arc::new(latency));
+        Self { myself, dial, links: Mutex::default(), newest_epoch: Arc::default(), runs, latency }
+    }
+
+    pub(crate) const fn latency(&self) -> &Arc<Latency> {
+        &self.latency
     }
 
     pub(crate) fn runs(&self) -> &Runs {

@@ -23,6 +23,7 @@ pub(crate) enum Route {
     Sums,
     SnapshotOffer,
     SnapshotChunk,
+    SnapshotStream,
     SnapshotFinish,
     AttachmentHold,
     AttachmentRead,
@@ -31,7 +32,7 @@ pub(crate) enum Route {
 }
 
 impl Route {
-    const ALL: [Self; 20] = [
+    const ALL: [Self; 21] = [
         Self::Append,
         Self::Heartbeat,
         Self::Vote,
@@ -47,6 +48,7 @@ impl Route {
         Self::Sums,
         Self::SnapshotOffer,
         Self::SnapshotChunk,
+        Self::SnapshotStream,
         Self::SnapshotFinish,
         Self::AttachmentHold,
         Self::AttachmentRead,
@@ -76,6 +78,7 @@ impl Route {
             Self::Sums => "https://rakit/peer/1/sums",
             Self::SnapshotOffer => "https://rakit/peer/1/snapshot/offer",
             Self::SnapshotChunk => "https://rakit/peer/1/snapshot/chunk",
+            Self::SnapshotStream => "https://rakit/peer/1/snapshot/stream",
             Self::SnapshotFinish => "https://rakit/peer/1/snapshot/finish",
             Self::AttachmentHold => "https://rakit/peer/1/blob/hold",
             Self::AttachmentRead => "https://rakit/peer/1/blob/read",

@@ -15,6 +15,7 @@ use store::{Engine, SnapshotHandle};
 use tally::units;
 use tokio::sync::oneshot;
 
+use super::chunks::{CHUNK_DEADLINE, ChunkSender};
 use super::connection::{Link, PeerError};
 use super::hello;
 use super::route::Route;
@@ -22,18 +23,11 @@ use super::transfers::Transfer;
 use super::wire;
 use super::wire::snapshot::Chunk;
 use crate::runtime;
-use crate::settings::SNAPSHOT_CHUNK_BYTES;
 use crate::types::{RaftVote, TypeConfig};
 
-const CHUNK_DEADLINE: Duration = Duration::from_secs(10);
 /// Timeout for the receiver to verify and install the snapshot.
 const FINISH_DEADLINE: Duration = Duration::from_mins(10);
 
-/// Initial and minimum chunk size.
-const CHUNK_BYTES_MIN: usize = 16 * 1024;
-/// If sending a chunk takes longer than this, the chunk size is halved. Chunks must be quick to send, because pings
-/// queue behind them and time out after a second.
-const CHUNK_TIME_MAX: Duration = Duration::from_millis(300);
 /// A broken transfer is retried at most this many times in a row without progress.
 const RETRIES_MAX: u32 = 10;
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
@@ -126,52 +120,34 @@ async fn send_files<E: Engine>(
     let check = || if is_needed() { Ok(()) } else { Err(PeerError::Unreachable("cancelled".into())) };
     let manifest = handle.manifest().clone();
     let asked_at = runtime::now();
-    hello::request(link).await?;
+    let level_newest = hello::request(link).await?.levels.newest;
     let round_trip = runtime::since(asked_at);
-    let mut chunk_bytes = CHUNK_BYTES_MIN;
     let offer = wire::snapshot::OFFER.encode(&manifest.encode());
     let state = link.call(Route::SnapshotOffer, offer, CHUNK_DEADLINE).await?;
     let offsets = wire::snapshot::STATE.decode(state).map_err(PeerError::broken)?;
     if offsets.len() != manifest.files.len() {
         return Err(PeerError::Broken("the receiver reports a different number of files".into()));
     }
-    let mut left_bytes = offsets.iter().fold(manifest.size(), |left, present| left.saturating_sub(*present));
+    let left_bytes = offsets.iter().fold(manifest.size(), |left, present| left.saturating_sub(*present));
+    let mut chunks = ChunkSender::open(link, transfer, level_newest, round_trip, left_bytes).await?;
     for ((position, file), from) in (0_u32..).zip(&manifest.files).zip(offsets) {
         let mut offset = from;
         while offset < file.size {
             check()?;
-            let bytes = read(handle, &file.name, offset, chunk_bytes).await?;
+            let bytes = read(handle, &file.name, offset, chunks.chunk_bytes()).await?;
             if bytes.is_empty() {
                 return Err(PeerError::Broken(format!("{} ends early", file.name)));
             }
-            let sent = units::to_u64(bytes.len());
             let chunk = Chunk { snapshot: manifest.id.clone(), file: position, offset, bytes };
-            let sent_at = runtime::now();
-            link.call(Route::SnapshotChunk, wire::snapshot::CHUNK.encode(&chunk), CHUNK_DEADLINE).await?;
-            let took = runtime::since(sent_at).saturating_sub(round_trip);
-            chunk_bytes = next_chunk_bytes(chunk_bytes, chunk.bytes.len(), took);
-            offset += sent;
-            left_bytes = left_bytes.saturating_sub(sent);
-            transfer.sent(sent).await;
-            transfer.report_if_slow(left_bytes);
+            chunks.send(&chunk).await?;
+            offset += units::to_u64(chunk.bytes.len());
         }
     }
+    chunks.finish().await?;
     check()?;
     let finish = wire::snapshot::FINISH.encode(&(manifest.id.clone(), vote));
     let response = link.call(Route::SnapshotFinish, finish, FINISH_DEADLINE).await?;
     wire::snapshot::RESPONSE.decode(response).map_err(PeerError::broken)
-}
-
-/// Returns the next chunk size, adapted to the link's speed. Only a full chunk can increase the size: a file's short
-/// last chunk may be sent quickly even on a slow link.
-fn next_chunk_bytes(limit_bytes: usize, sent_bytes: usize, took: Duration) -> usize {
-    if took > CHUNK_TIME_MAX {
-        (limit_bytes / 2).max(CHUNK_BYTES_MIN)
-    } else if sent_bytes == limit_bytes && took * 2 < CHUNK_TIME_MAX {
-        (limit_bytes * 2).min(SNAPSHOT_CHUNK_BYTES)
-    } else {
-        limit_bytes
-    }
 }
 
 async fn read<E: Engine>(
@@ -184,23 +160,4 @@ async fn read<E: Engine>(
     let file = file.to_owned();
     let read = TypeConfig::spawn_blocking(move || handle.read(&file, offset, bytes)).await;
     read.map_err(PeerError::broken)?.map_err(PeerError::broken)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn chunk_size_adapts_to_link_speed() {
-        for (bytes_per_ms, expected) in [(25, 16), (250, 64), (125_000, 1_024)] {
-            let mut bytes = CHUNK_BYTES_MIN;
-            for _ in 0..20 {
-                let took = Duration::from_millis(u64::try_from(bytes / bytes_per_ms).unwrap());
-                assert!(took < Duration::from_secs(1));
-                bytes = next_chunk_bytes(bytes, bytes, took);
-            }
-            assert_eq!(bytes, expected * 1_024);
-        }
-        assert_eq!(next_chunk_bytes(65_536, 100, Duration::ZERO), 65_536);
-    }
 }

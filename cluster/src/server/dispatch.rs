@@ -95,6 +95,7 @@ impl<E: Engine> Handlers<E> {
                 self.snapshots.chunk(peer, chunk).await.map_err(Refusal::unavailable)?;
                 wire::snapshot::STATE.encode(&Vec::new())
             }
+            Route::SnapshotStream => return self.snapshots.stream(peer, body).map_err(Refusal::unavailable),
             Route::SnapshotFinish => {
                 let (id, vote) = wire::snapshot::FINISH.decode(read_frame(body).await?)?;
                 let response = self.snapshots.finish(peer, id, vote).await.map_err(Refusal::unavailable)?;

@@ -18,7 +18,7 @@ use crate::propose::Proposals;
 use crate::rpc::body::{Frames, PeerBody};
 use crate::rpc::wire::{Kind, WireError, forward};
 use crate::runtime;
-use crate::settings::APPENDS_IN_FLIGHT_MAX;
+use crate::settings::FRAMES_IN_FLIGHT_MAX;
 
 /// Starts a task that serves the stream until either side ends it.
 pub(super) fn serve<E: Engine>(
@@ -27,7 +27,7 @@ pub(super) fn serve<E: Engine>(
     peer: NodeId,
     body: Incoming,
 ) -> PeerBody {
-    let (responses, receiver) = mpsc::channel(APPENDS_IN_FLIGHT_MAX);
+    let (responses, receiver) = mpsc::channel(FRAMES_IN_FLIGHT_MAX);
     runtime::spawn(async move {
         let groups = stream::unfold((Frames::new(body), node), move |(mut frames, node)| async move {
             let frame = frames.next().await.ok().flatten()?;
@@ -35,7 +35,7 @@ pub(super) fn serve<E: Engine>(
             (!node.is_leader() || node.member(peer).is_some()).then_some((frame, (frames, node)))
         });
         let answered = groups.map(move |frame| answer(Arc::clone(&proposals), frame));
-        let mut answered = answered.buffered(APPENDS_IN_FLIGHT_MAX).boxed();
+        let mut answered = answered.buffered(FRAMES_IN_FLIGHT_MAX).boxed();
         let serving = async {
             while let Some(response) = answered.next().await {
                 match response {

@@ -23,7 +23,7 @@ use crate::rpc::body::{Frames, PeerBody};
 use crate::rpc::wire;
 use crate::rpc::wire::append::Append;
 use crate::runtime;
-use crate::settings::APPENDS_IN_FLIGHT_MAX;
+use crate::settings::FRAMES_IN_FLIGHT_MAX;
 use crate::types::{TypeConfig, store_vote};
 
 /// Longest wait for Raft to stop on a fenced node.
@@ -51,7 +51,7 @@ impl<E: Engine> RaftHandlers<E> {
 
     /// Serves a stream of appends. Each response is sent once its entries are durable.
     pub(super) fn stream(self: &Arc<Self>, body: Incoming) -> PeerBody {
-        let (answers, receiver) = mpsc::channel(APPENDS_IN_FLIGHT_MAX);
+        let (answers, receiver) = mpsc::channel(FRAMES_IN_FLIGHT_MAX);
         let responder = Arc::clone(self);
         // Each append carries a `Pulse`, which says how current the leader's data is. Use it only after Raft accepts
         // the append.
@@ -141,6 +141,11 @@ impl<E: Engine> RaftHandlers<E> {
 
     pub(super) async fn pre_vote(&self, frame: Bytes) -> Result<Bytes, Refusal> {
         let request = wire::vote::REQUEST.decode(frame)?.request();
+        // Raft refuses if the leader is heard meanwhile.
+        let delay = self.node.peers().latency().pre_vote_delay();
+        if !delay.is_zero() {
+            runtime::sleep(delay).await;
+        }
         let response = self.raft.pre_vote(request).await.map_err(Refusal::unavailable)?;
         Ok(wire::vote::RESPONSE.encode(&response))
     }
@@ -178,6 +183,7 @@ impl<E: Engine> RaftHandlers<E> {
     fn note_leader(&self, result: &AppendResult<TypeConfig>, pulse: Pulse) {
         if !matches!(result, Err(AppendError::HigherVote(_))) {
             self.freshness.count(pulse);
+            self.node.peers().latency().record_leader();
         }
     }
 }

@@ -3,25 +3,29 @@
 //! Invariant: only a complete, verified snapshot is installed. Verification runs on the blocking pool. A failed flush
 //! stops the node.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
+use hyper::body::Incoming;
 use openraft::raft::SnapshotResponse;
 use openraft::type_config::TypeConfigExt as _;
 use parking_lot::Mutex;
 use store::{Engine, IncomingSnapshot, Manifest, StoreError, VerifiedSnapshot};
 use tally::ids::NodeId;
 use tally::units;
+use tokio::sync::mpsc;
 
 use crate::adapter::RaftHandle;
 use crate::adapter::snapshot::{Snapshot, SnapshotData, meta};
 use crate::disk::DiskMonitor;
 use crate::equality::Equality;
 use crate::local::LocalNode;
+use crate::rpc::body::{Frames, PeerBody};
+use crate::rpc::chunks::CHUNK_DEADLINE;
 use crate::rpc::snapshot::OTHER_SENDER;
 use crate::rpc::transfers::Transfers;
-use crate::rpc::wire::snapshot::Chunk;
+use crate::rpc::wire::snapshot::{CHUNK, Chunk, STATE};
 use crate::runtime::{self, Instant};
 use crate::space::DiskLevel;
 use crate::types::{RaftMetrics, RaftVote, TypeConfig, store_vote};
@@ -45,13 +49,15 @@ struct IncomingTransfer<E: Engine> {
     snapshot: Option<IncomingSnapshot<E>>,
 }
 
+/// Clones share the transfer.
+#[derive(Clone)]
 pub(crate) struct SnapshotReceiver<E: Engine> {
     raft: RaftHandle<E>,
     node: Arc<LocalNode<E>>,
     disk: Arc<DiskMonitor<E>>,
     equality: Arc<Equality<E>>,
     transfers: Arc<Transfers>,
-    incoming: Mutex<Option<IncomingTransfer<E>>>,
+    incoming: Arc<Mutex<Option<IncomingTransfer<E>>>>,
 }
 
 impl<E: Engine> SnapshotReceiver<E> {
@@ -62,7 +68,7 @@ impl<E: Engine> SnapshotReceiver<E> {
         equality: Arc<Equality<E>>,
         transfers: Arc<Transfers>,
     ) -> Self {
-        Self { raft, node, disk, equality, transfers, incoming: Mutex::new(None) }
+        Self { raft, node, disk, equality, transfers, incoming: Arc::default() }
     }
 
     /// Handles a leader's offer. Returns the bytes already received for each file.
@@ -133,6 +139,55 @@ impl<E: Engine> SnapshotReceiver<E> {
         Ok(())
     }
 
+    /// Starts a task that writes a stream of chunks, and answers each. The stream belongs to the sender's last offer.
+    pub(super) fn stream(&self, sender: NodeId, body: Incoming) -> Result<PeerBody, String> {
+        let offer = self.offer_of(sender).ok_or("no snapshot is being received here; offer it again")?;
+        let (answers, answered) = mpsc::channel(1);
+        let receiver = self.clone();
+        runtime::spawn(async move {
+            if let Err(error) = receiver.write_stream(sender, &offer, Frames::new(body), &answers).await {
+                tracing::warn!(
+                    peer = sender.0,
+                    error,
+                    "a snapshot chunk was refused; the sender offers it again"
+                );
+            }
+        });
+        Ok(PeerBody::Stream(answered))
+    }
+
+    /// Reads one chunk at a time, so HTTP/2's window bounds the rest. Ends without an error if the stream breaks.
+    async fn write_stream(
+        &self,
+        sender: NodeId,
+        offer: &Weak<()>,
+        mut frames: Frames,
+        answers: &mpsc::Sender<Bytes>,
+    ) -> Result<(), String> {
+        while let Ok(Ok(Some(frame))) = runtime::timeout(CHUNK_DEADLINE, frames.next()).await {
+            // A broken stream can still hold chunks when the next offer arrives. They must not disturb that transfer.
+            if self.node.should_stop() || !self.offer_of(sender).is_some_and(|current| current.ptr_eq(offer))
+            {
+                break;
+            }
+            self.chunk(sender, CHUNK.decode(frame).map_err(|error| error.to_string())?).await?;
+            // If the sender is gone, the chunks that have arrived are still written.
+            if runtime::timeout(CHUNK_DEADLINE, answers.send(STATE.encode(&Vec::new()))).await.is_err() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Identifies the offer that began the current transfer, if that is from `sender`.
+    fn offer_of(&self, sender: NodeId) -> Option<Weak<()>> {
+        let incoming = self.incoming.lock();
+        incoming
+            .as_ref()
+            .filter(|incoming| incoming.sender == sender)
+            .map(|incoming| Arc::downgrade(&incoming.requests))
+    }
+
     /// Verifies the complete snapshot and passes it to Raft.
     pub(super) async fn finish(
         &self,
@@ -168,7 +223,7 @@ impl<E: Engine> SnapshotReceiver<E> {
     }
 
     fn silence_max(&self) -> Duration {
-        SILENCE_MIN.max(Duration::from_millis(SILENT_ELECTIONS * self.node.settings().timers.election_min_ms))
+        SILENCE_MIN.max(Duration::from_millis(SILENT_ELECTIONS * self.node.timers().election_min_ms))
     }
 
     /// Accepts a transfer from `sender`. Refuses it while another sender is active, because a new transfer would delete

@@ -21,7 +21,7 @@ use tally::station::Submission;
 
 use super::catching_up::without_scrub;
 use super::harness::{TIMEOUT, World, member, settings, until};
-use crate::settings::{ATTACHMENT_UNNAMED_MS, Settings};
+use crate::settings::{ATTACHMENT_PART_BYTES as PART_BYTES, ATTACHMENT_UNNAMED_MS, Settings};
 use crate::{AttachmentFailure, Cluster, DiskLevel, Member, MemberRole, ProposeError, StoredAttachment};
 
 pub(super) const OFFICER: Principal = sample::signed_in(1);
@@ -300,4 +300,22 @@ async fn unreferenced_attachment_is_removed_after_48_hours() {
     let scrubbed = node.attachment_status().scrubbed_total;
     until("the others are scrubbed again", || node.attachment_status().scrubbed_total > scrubbed + 4).await;
     assert!(holds(&node, named) && holds(&node, fresh));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn concurrent_attachments_of_many_parts_arrive_whole_over_a_long_link() {
+    let world = World::of(2).await;
+    *world.hub.bulk_delay.lock() = Duration::from_millis(30);
+    let source = world.node(1);
+    // More parts than the largest window has, and each size around the end of a part.
+    let lengths =
+        [1, PART_BYTES - 1, PART_BYTES, PART_BYTES + 1, 3 * PART_BYTES, 20 * PART_BYTES + 7, 21 * PART_BYTES];
+    let contents: Vec<Vec<u8>> = (0..).zip(lengths).map(|(number, length)| content(number, length)).collect();
+    let stored =
+        futures_util::future::join_all(contents.iter().map(|bytes| store(&source, bytes, TIMEOUT))).await;
+    for (stored, bytes) in stored.into_iter().zip(contents) {
+        let id = stored.unwrap().record.id;
+        assert!(holds(&world.node(2), id));
+        assert!(read(&world.node(2), id).await.unwrap() == bytes, "{} bytes differ", bytes.len());
+    }
 }

@@ -8,7 +8,8 @@ use tally::outcome::Outcome;
 use super::attachments::{OFFICER, content, define_election, holds, path, report, store};
 use super::harness::{TIMEOUT, World, assert_refused, member, settings, until};
 use crate::Cluster;
-use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PULLS_MAX, AttachmentRates, Settings};
+use crate::attachments::lane::PULLS_MIN;
+use crate::settings::{ATTACHMENT_NAMES_MAX, AttachmentRates, Settings};
 
 /// As in production, no scrub starts a sweep during the test.
 pub(super) fn without_scrub(id: u64) -> Settings {
@@ -56,7 +57,7 @@ async fn promotion_is_refused_with_the_exact_number_of_missing_attachments() {
     let learner = world.start(throttled(id.0)).await;
     until("it has begun to fetch", || learner.attachment_status().fetched_total == 2).await;
     let lacking = ids.iter().filter(|id| !holds(&learner, **id)).count();
-    assert!(lacking >= ids.len() - 2 * ATTACHMENT_PULLS_MAX);
+    assert!(lacking >= ids.len() - 2 * PULLS_MIN);
     assert_refused(leader.promote(id).await, &format!("has not fetched {lacking} attachments"));
     let lacking = u64::try_from(lacking).unwrap();
     let index = leader.view().index();

@@ -253,13 +253,32 @@ impl<D: Disk> World<D> {
         settings: Settings,
         level_newest: u32,
     ) -> Result<Cluster<D::Engine>, StartError> {
-        let options = || options(level_newest, self.memory);
+        // A node without threads runs in virtual time, so a task flushes its log.
+        let work = Arc::new(tokio::sync::Notify::new());
+        let options = || {
+            let mut options = options(level_newest, self.memory);
+            if settings.apply_inline {
+                let work = Arc::clone(&work);
+                options.flusher = store::Flusher::Driven;
+                options.clock.on_work = Arc::new(move || work.notify_one());
+            }
+            options
+        };
         let disk = &self.disks[&settings.node.0];
         self.wait_disk_released(settings.node.0).await;
         let stores = match open_on(disk, None, options()) {
             Ok(stores) => stores,
             Err(_) => create_on(disk, &identity(&settings), options()).unwrap(),
         };
+        if settings.apply_inline {
+            let log = stores.0.clone();
+            runtime::spawn(async move {
+                loop {
+                    work.notified().await;
+                    log.drive();
+                }
+            });
+        }
         let from = PeerIdentity { cluster: settings.cluster, node: settings.node, edge: settings.edge };
         let dial = Arc::new(Pipes { hub: Arc::clone(&self.hub), from });
         let id = settings.node;
@@ -270,7 +289,8 @@ impl<D: Disk> World<D> {
 
     /// Outbound connections for a fake peer, which sends `myself` as its identity header and presents `certificate`.
     pub(super) fn peers_of(&self, myself: LocalIdentity, certificate: PeerIdentity) -> Peers {
-        Peers::new(myself, Arc::new(Pipes { hub: Arc::clone(&self.hub), from: certificate }), Runs::default())
+        let dial = Arc::new(Pipes { hub: Arc::clone(&self.hub), from: certificate });
+        Peers::new(myself, dial, Runs::default(), crate::latency::Latency::new(&settings(1)))
     }
 
     /// Waits until a killed node has released its disk. Until then it may still apply committed entries.

@@ -7,6 +7,7 @@ mod catching_up;
 mod changes;
 mod confirmation;
 mod deposed;
+mod distance;
 mod equality;
 mod fitness;
 mod harness;
@@ -14,6 +15,7 @@ mod identity;
 mod levels;
 mod members;
 mod rolled_back;
+mod sites;
 mod snapshots;
 mod space;
 #[expect(dead_code, reason = "shared with the tests of `store`, which use all of it")]

@@ -80,7 +80,8 @@ where
         let (log, machine) =
             store::create_on(&disk, &identity(&settings(1)), store::Options::default()).unwrap();
         let worker = ApplyWorker::new(machine.clone(), false).unwrap();
-        Ok((guard, LogStore { log: log.clone(), machine }, Gapless(StateMachine { worker, log })))
+        let latency = crate::latency::Latency::new(&settings(1)).into();
+        Ok((guard, LogStore { log: log.clone(), machine, latency }, Gapless(StateMachine { worker, log })))
     }
 }
 

@@ -6,6 +6,11 @@
   gather_facts: false
   run_once: true
   tasks:
+    - name: Check that all hosts have a site, or none
+      ansible.builtin.assert:
+        that: >-
+          ansible_play_hosts_all | map('extract', hostvars) | selectattr('site', 'defined') | list | length
+          in [0, ansible_play_hosts_all | length]
     - name: Create them on the control node
       delegate_to: localhost
       ansible.builtin.command:
@@ -13,7 +18,9 @@
           {{ ['rakit', 'init', '--cluster-dir', cluster_dir, '--name', cluster_name,
               '--nodes', ansible_play_hosts_all | length | string, '--admin-password-file', admin_password_file]
              + (ansible_play_hosts_all | map('extract', hostvars) | sort(attribute='number')
-                | map(attribute='inventory_hostname') | map('regex_replace', '^', '--host=') | list) }}
+                | map(attribute='inventory_hostname') | map('regex_replace', '^', '--host=') | list)
+             + (ansible_play_hosts_all | map('extract', hostvars) | sort(attribute='number') | selectattr('site', 'defined')
+                | map(attribute='site') | map('regex_replace', '^', '--site=') | list) }}
         creates: "{{ cluster_dir }}/ca"
 
 - name: The program, its units and its account

@@ -11,6 +11,7 @@ nodes:
     admin_password_file: "{{ inventory_dir }}/admin.password"
   hosts:
     # `number` counts from 1 and never changes; the host's name is the one that nodes and officers use.
+    # In several data centres, give every host a site: {number: 1, site: jakarta} (docs/operating/sites.md).
     node-1: {number: 1}
     node-2: {number: 2}
     node-3: {number: 3}

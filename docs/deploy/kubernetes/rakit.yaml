@@ -221,6 +221,7 @@ spec:
               labelSelector:
                 matchLabels:
                   app.kubernetes.io/name: rakit
+      # One pod in each zone where possible. `set-sites` tells the cluster which zones they got.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone

@@ -703,6 +703,30 @@ tests:
             exp_annotations:
               summary: 'The certificate "server" of a:9443 ends within three days, or has ended'
               runbook_url: docs/operating/alerts.md#certificateends
+  - name: BackupBehind
+    interval: 1m
+    input_series:
+      - series: 'rakit_backup_lag_seconds{job="rakit",instance="a:9443"}'
+        values: '1 1 1 1 61 121'
+      - series: 'rakit_backup_lag_seconds{job="rakit",instance="b:9443"}'
+        values: '1 61 121 181 241 301'
+      - series: 'rakit_backup_lag_seconds{job="rakit",instance="c:9443"}'
+        values: '1x5'
+      - series: 'rakit_leader_age_seconds{job="rakit",instance="a:9443"}'
+        values: '0x5'
+      - series: 'rakit_leader_age_seconds{job="rakit",instance="b:9443"}'
+        values: '0x5'
+      - series: 'rakit_leader_age_seconds{job="rakit",instance="c:9443"}'
+        values: '0+60x5'
+    alert_rule_test:
+      - {eval_time: 3m, alertname: BackupBehind, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BackupBehind
+        exp_alerts:
+          - exp_labels: {job: rakit, severity: critical}
+            exp_annotations:
+              summary: 'The continuous backup is over a minute behind'
+              runbook_url: docs/operating/alerts.md#backupbehind
   - name: BackupOld
     interval: 1m
     input_series:

@@ -313,6 +313,15 @@ groups:
         annotations:
           summary: 'The certificate "{{ $labels.certificate }}" of {{ $labels.instance }} ends within three days, or has ended'
           runbook_url: docs/operating/alerts.md#certificateends
+      - alert: BackupBehind
+        # One node may only have missed a report, and one that hears no leader cannot know the lag.
+        expr: min by (job) (rakit_backup_lag_seconds and on (job, instance) rakit_leader_age_seconds < 10) > 60
+        # Log time jumps after an outage, and the next report follows within seconds.
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: 'The continuous backup is over a minute behind'
+          runbook_url: docs/operating/alerts.md#backupbehind
       - alert: BackupOld
         # Nodes of release 0.3.0 have only the second metric.
         expr: |-

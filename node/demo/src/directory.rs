@@ -32,6 +32,9 @@ pub(super) const BASE_PORT_DEFAULT: u16 = 8080;
 pub(super) const ADMINISTRATOR: &str = "admin";
 const PORTS_PER_NODE: u16 = 10;
 const PASSWORD_BYTES: usize = 16;
+/// The sites that the nodes pretend to be at. Node 1 is alone at its site, because the printed links lead to it.
+const SITES_OF_THREE: [&str; 3] = ["jakarta", "batam", "surabaya"];
+const SITES_OF_FIVE: [&str; 5] = ["surabaya", "jakarta", "jakarta", "batam", "batam"];
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
@@ -123,7 +126,9 @@ impl Directory {
             model: None,
             names_from_zero: self.names_from_zero,
         };
-        blueprint.make(ADMINISTRATOR, &self.mark.password, tally::LEVEL_NEWEST, create_data)?;
+        let sites: &[&str] = if self.mark.nodes == 3 { &SITES_OF_THREE } else { &SITES_OF_FIVE };
+        let sites: Vec<String> = sites.iter().copied().map(str::to_owned).collect();
+        blueprint.make(ADMINISTRATOR, &self.mark.password, tally::LEVEL_NEWEST, &sites, create_data)?;
         self.mark.made = true;
         write_json(&self.path.join("demo.json"), &self.mark)
     }

@@ -1,4 +1,4 @@
-//! `--faults`: kills the leader, brings it back, and restarts all nodes in turn, while forms arrive.
+//! `--faults`: kills the leader's site, brings it back, and restarts all nodes in turn, while forms arrive.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -35,12 +35,15 @@ pub(super) async fn inject(
         found.ok().and_then(|found| *found.ok()?).ok_or_else(late)
     };
     let old = leader_except(None).await?;
-    let (name, node) = (directory.name_of_id(old), u16::try_from(old.saturating_sub(1)).map_err(|_| late())?);
+    // The nodes in a directory of an older release have no sites.
+    let (site, ids) = remote.site_of(old).await.unwrap_or_else(|| (directory.name_of_id(old), vec![old]));
+    let names = ids.iter().map(|id| directory.name_of_id(*id)).collect::<Vec<_>>().join(", ");
     screen.line(&text!(
-        "gangguan 1: mematikan pemimpin, {name}, dengan kill -9",
-        "fault 1: killing the leader, {name}, with kill -9"
+        "gangguan 1: lokasi pemimpin, {site}, hilang: kill -9 untuk {names}",
+        "fault 1: the leader's site, {site}, is lost: kill -9 for {names}"
     ));
-    if let Some(pid) = running(directory, node) {
+    let places = ids.iter().filter_map(|id| u16::try_from(id.checked_sub(1)?).ok());
+    for pid in places.filter_map(|node| running(directory, node)) {
         send(pid, Signal::KILL);
     }
     leader_except(Some(old)).await?;

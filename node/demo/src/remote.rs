@@ -140,6 +140,16 @@ impl Remote {
         views.into_iter().all(|view| view.is_some_and(is_ready))
     }
 
+    /// The site of node `id`, and all nodes there. `None` if it has no site, or no node answers.
+    pub(super) async fn site_of(&self, id: u64) -> Option<(String, Vec<u64>)> {
+        let views = self.nodes.iter().map(|node| get::<Cluster>(&node.ops, "/api/v1/cluster"));
+        let members = views.collect::<FuturesUnordered<_>>().filter_map(ready).next().await?.nodes;
+        let site = members.iter().find(|member| member.id == id)?.site.clone()?;
+        let there = members.iter().filter(|member| member.site.as_ref() == Some(&site));
+        let ids = there.map(|member| member.id).collect();
+        Some((site, ids))
+    }
+
     /// Moves the leadership away from the first node. Returns the new leader.
     pub(super) async fn spare_first_node(&self) -> Option<u64> {
         let (ops, body) = (&self.nodes.first()?.ops, serde_json::json!({ "to": 2 }));

@@ -18,7 +18,7 @@ use crate::failure::Failure;
 use crate::founding::{Administrator, Founding, FoundingMember};
 use crate::settings::{Listener, Listeners, Node, Peer, ProxiedListener, Settings, Tls};
 use crate::tls::identity::NodeName;
-use crate::{file_system, text};
+use crate::{file_system, sites, text};
 use tally::ids::NodeId;
 
 use crate::context::{Context, ContextAccount, ContextNode};
@@ -70,14 +70,17 @@ pub struct NodeEndpoints {
 impl Blueprint {
     /// Creates a new cluster's authority, nodes and founding plan. Refuses a directory that has an authority. After a
     /// failure the files stay for inspection, and the operator must remove them.
+    /// `site_names` are the values of `--site`.
     pub fn make(
         &self,
         username: &str,
         password: &str,
         level: u32,
+        site_names: &[String],
         create_data: CreateData,
     ) -> Result<Vec<NodeEndpoints>, Failure> {
         let administrator = administrator(username, password)?;
+        let site_names = sites::for_each_node(site_names, self.nodes)?;
         let planned = self.plan(1)?;
         let mut members = Vec::new();
         for node in &planned {
@@ -86,6 +89,7 @@ impl Blueprint {
         }
         // The node with the lowest id founds the cluster, so only it gets the founding plan. The plan is written last.
         if let Some(founder) = planned.first() {
+            sites::save(&founder.data, members.iter().map(|member| member.id).zip(site_names).collect())?;
             Founding { name: self.name.clone(), members, administrator, level }.save(&founder.data)?;
         }
         Ok(planned.iter().map(PlannedNode::made).collect())

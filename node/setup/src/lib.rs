@@ -20,5 +20,6 @@ pub mod messages;
 pub mod preflight;
 pub mod settings;
 pub mod shutdown;
+pub mod sites;
 pub mod stderr;
 pub mod tls;

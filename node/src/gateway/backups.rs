@@ -2,22 +2,23 @@
 //!
 //! Invariant: a backup is "confirmed" if a linearizable read preceded it. A confirmed backup has every write that was
 //! acknowledged before the backup was requested. An abandoned backup releases its files. Backup files are read one
-//! chunk at a time, on low-priority threads. The total read rate of all backups is at most [`BYTES_PER_SECOND_MAX`].
+//! chunk at a time, on low-priority threads. The total read rate of all backups is at most [`BYTES_PER_SECOND_MAX`],
+//! and so is that of the log.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use api_reads::ports::{Backups, OfferedBackup, OperationError};
+use api_reads::ports::{Backups, FollowerReport, OfferedBackup, OperationError};
 use bytes::Bytes;
-use cluster::ReadMode;
+use cluster::{AttachmentFailure, ReadMode};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
-use store::backup::BackupSource;
+use store::backup::{BackupSource, LogBatch};
 use store::{RocksEngine, StoreError};
 use tally::epoch::EpochRecord;
-use tally::ids::LogTime;
+use tally::ids::{AttachmentId, LogTime};
 use tally::query::StateQueries as _;
 use tally::units;
 use tokio::sync::{Notify, Semaphore};
@@ -41,6 +42,10 @@ const READY_MAX: Duration = Duration::from_mins(1);
 const POLL_INTERVAL: Duration = Duration::from_mins(1);
 /// Niceness of the thread that prepares a backup, which reads all files once.
 const NICENESS: i32 = 15;
+/// Attachment ids in one response.
+const IDS_MAX: usize = 1_000;
+/// Longest wait for an attachment that this node must first fetch from a peer.
+const FETCH_MAX: Duration = Duration::from_secs(5);
 
 struct Offer {
     source: Arc<BackupSource<RocksEngine>>,
@@ -67,6 +72,8 @@ pub(super) struct Offers {
     state: Mutex<State>,
     prepared: Notify,
     turn: Semaphore,
+    /// Like `turn`, for the log. It does not wait for a full backup, so that a continuous one stays current.
+    log_turn: Semaphore,
     /// The time at which the leader confirmed that the last offered backup is current, in milliseconds since 1970. It
     /// is 0 if this node has offered no confirmed backup since it started.
     pub(super) offered_ms: AtomicU64,
@@ -80,6 +87,7 @@ impl Default for Offers {
             state: Mutex::default(),
             prepared: Notify::new(),
             turn: Semaphore::new(1),
+            log_turn: Semaphore::new(1),
             offered_ms: AtomicU64::new(0),
             stored_ms: AtomicU64::new(0),
         }
@@ -187,9 +195,7 @@ impl Gateway {
     }
 
     async fn offer_new(&self, may_be_stale: bool) -> Result<Option<OfferedBackup>, OperationError> {
-        if let Some(reason) = self.cluster.quarantine() {
-            return Err(OperationError::Precondition(texts::backup_quarantined(reason)));
-        }
+        self.refuse_quarantine()?;
         if !std::mem::replace(&mut self.offers.state.lock().watched, true) {
             let offers = Arc::clone(&self.offers);
             tokio::spawn(api_http::supervise("backup offers", offers, |offers| async move {
@@ -215,24 +221,38 @@ impl Gateway {
         tokio::time::timeout(PREPARING_MAX, waiting).await.ok().transpose()
     }
 
-    async fn read_chunk(
-        &self,
-        source: Arc<BackupSource<RocksEngine>>,
-        sha256: [u8; 32],
-        offset: u64,
-        length: usize,
-    ) -> Result<Bytes, OperationError> {
-        let busy = || OperationError::Unavailable(texts::backups_busy());
-        let turn = tokio::time::timeout(TURN_MAX, self.offers.turn.acquire()).await;
-        let _turn = turn.map_err(|_| busy())?.map_err(|_| busy())?;
-        let read = tokio::task::spawn_blocking(move || source.read(&sha256, offset, length)).await;
-        let bytes = read
-            .map_err(|error| OperationError::Failed(error.to_string()))?
-            .map_err(|error| operation_error(&error))?;
-        let microseconds = units::to_u64(bytes.len()) * 1_000_000 / BYTES_PER_SECOND_MAX;
-        tokio::time::sleep(Duration::from_micros(microseconds)).await;
-        Ok(bytes)
+    fn refuse_quarantine(&self) -> Result<(), OperationError> {
+        let refusal = |reason| Err(OperationError::Precondition(texts::backup_quarantined(reason)));
+        self.cluster.quarantine().map_or(Ok(()), refusal)
     }
+
+    /// How far the continuous backup is behind this node, in milliseconds. `None` if none is expected.
+    pub(super) fn backup_lag_ms(&self) -> Option<u64> {
+        self.backup_progress.lag_ms(self.log_time())
+    }
+
+    fn log_time(&self) -> LogTime {
+        self.cluster.view().ledger().unwrap_or_default().log_time
+    }
+}
+
+/// Waits for `turn`, reads on a thread that may block, and keeps the turn as long as the rate limit demands.
+async fn read_in_turn(
+    turn: &Semaphore,
+    read: impl FnOnce() -> Result<Bytes, StoreError> + Send + 'static,
+) -> Result<Bytes, OperationError> {
+    let busy = || OperationError::Unavailable(texts::backups_busy());
+    let turn = tokio::time::timeout(TURN_MAX, turn.acquire()).await;
+    let _turn = turn.map_err(|_| busy())?.map_err(|_| busy())?;
+    let read = tokio::task::spawn_blocking(read).await;
+    let bytes = read.map_err(failed)?.map_err(|error| operation_error(&error))?;
+    let microseconds = units::to_u64(bytes.len()) * 1_000_000 / BYTES_PER_SECOND_MAX;
+    tokio::time::sleep(Duration::from_micros(microseconds)).await;
+    Ok(bytes)
+}
+
+fn failed(error: impl std::fmt::Display) -> OperationError {
+    OperationError::Failed(error.to_string())
 }
 
 impl Backups for Gateway {
@@ -261,7 +281,50 @@ impl Backups for Gateway {
         });
         Box::pin(async move {
             let Some((source, size)) = found.flatten() else { return Ok(None) };
-            Ok(Some((self.read_chunk(source, sha256, offset, length).await?, size)))
+            let read = move || source.read(&sha256, offset, length);
+            Ok(Some((read_in_turn(&self.offers.turn, read).await?, size)))
+        })
+    }
+
+    fn log(&self, after: u64) -> BoxFuture<'_, Result<Bytes, OperationError>> {
+        let cluster = self.cluster.clone();
+        let read =
+            move || LogBatch::read(cluster.log(), cluster.machine(), after).map(|batch| batch.encode());
+        Box::pin(async move {
+            self.refuse_quarantine()?;
+            read_in_turn(&self.offers.log_turn, read).await
+        })
+    }
+
+    fn note_follower(&self, report: Option<FollowerReport>) -> BoxFuture<'_, Result<(), OperationError>> {
+        Box::pin(async move {
+            let own = self.cluster.settings();
+            if report.is_some_and(|report| report.cluster != own.cluster || report.epoch != own.epoch) {
+                return Err(OperationError::Precondition(texts::backup_of_other_history()));
+            }
+            // A time in the future would silence the alarm until then.
+            let time = report.map(|report| report.log_time.min(self.log_time()));
+            let progress = Arc::clone(&self.backup_progress);
+            let note = move || time.map_or_else(|| progress.forget(), |time| progress.advance(time));
+            tokio::task::spawn_blocking(note).await.map_err(failed)?.map_err(failed)
+        })
+    }
+
+    fn attachment_ids(
+        &self,
+        after: Option<AttachmentId>,
+    ) -> BoxFuture<'_, Result<Vec<AttachmentId>, OperationError>> {
+        Box::pin(async move { self.cluster.list_attachments(after, IDS_MAX).await.map_err(failed) })
+    }
+
+    fn attachment_file(&self, id: AttachmentId) -> BoxFuture<'_, Result<Option<Bytes>, OperationError>> {
+        Box::pin(async move {
+            let reader = match self.cluster.open_attachment(id, FETCH_MAX).await {
+                Ok(reader) => reader,
+                Err(AttachmentFailure::Unknown) => return Ok(None),
+                Err(error) => return Err(OperationError::Unavailable(texts::verbatim(error.to_string()))),
+            };
+            read_in_turn(&self.offers.turn, move || reader.file().map(Bytes::from)).await.map(Some)
         })
     }
 

@@ -127,7 +127,7 @@ impl Gateway {
     }
 
     fn export_agreement(&self, status: &Status, figures: &mut Exposition) {
-        let timers = self.cluster.settings().timers;
+        let timers = self.cluster.timers();
         let (heartbeats, unanswered) = self.cluster.heartbeats();
         figures.gauge("rakit_raft_term", "Current Raft term").value(status.term);
         let leads = status.leader == Some(status.node);
@@ -150,10 +150,7 @@ impl Gateway {
             .value(ms(timers.election_min_ms));
         figures.counter("rakit_raft_heartbeats_total", "Heartbeats sent as leader").value(heartbeats);
         figures
-            .counter(
-                "rakit_raft_heartbeats_unanswered_total",
-                "Heartbeats without an answer when the next was due",
-            )
+            .counter("rakit_raft_heartbeats_unanswered_total", "Heartbeats without an answer in time")
             .value(unanswered);
         let snapshot = status.snapshot.unwrap_or_default();
         for (name, help, index) in [
@@ -354,5 +351,10 @@ impl Gateway {
                 "The time up to which this node's last stored backup is complete, as Unix time; 0 if none",
             )
             .value(ms(self.offers.stored_ms.load(Ordering::Relaxed)));
+        if let Some(lag_ms) = self.backup_lag_ms() {
+            figures
+                .gauge("rakit_backup_lag_seconds", "Log time that the continuous backup lacks")
+                .value(ms(lag_ms));
+        }
     }
 }

@@ -5,6 +5,7 @@
 //! before it is proposed (`Gateway::above_level`).
 
 mod backups;
+mod followed;
 mod metrics;
 mod operations;
 mod readiness;
@@ -22,6 +23,7 @@ use api_site::publisher::Publisher;
 use arc_swap::ArcSwapOption;
 use backups::Offers;
 use cluster::{Cluster, ProposeError, ReadMode};
+use followed::BackupProgress;
 use futures_util::future::BoxFuture;
 use node_setup::settings::Settings;
 use node_setup::tls::live::LiveTls;
@@ -48,6 +50,7 @@ pub struct Gateway {
     stopping: Arc<AtomicBool>,
     publisher: Arc<OnceLock<Arc<Publisher>>>,
     offers: Arc<Offers>,
+    backup_progress: Arc<BackupProgress>,
     tls: Arc<LiveTls>,
     /// This node's public URL, without a trailing slash.
     public_url: Arc<str>,
@@ -82,6 +85,7 @@ impl Gateway {
             stopping: Arc::default(),
             publisher: Arc::default(),
             offers: Arc::default(),
+            backup_progress: Arc::new(BackupProgress::open(&settings.node.data)),
             tls,
             public_url: settings.listeners.public.url.trim_end_matches('/').into(),
             run: uuid::Uuid::new_v4().simple().to_string().into(),

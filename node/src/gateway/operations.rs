@@ -17,6 +17,8 @@ use node_setup::tls::CertificateEnd;
 use node_setup::tls::identity::cluster_from_hex;
 use tally::ids::{NodeId, hex};
 use tally::query::StateQueries as _;
+use tally::sites::SitesChange;
+use tally::storage::Storage;
 
 use super::Gateway;
 
@@ -27,17 +29,30 @@ const _: () = assert!(api_contract::conditions::LAG_ENTRIES_MAX == cluster::LAG_
 
 impl Gateway {
     fn signals(&self, rehearsal: bool) -> Signals {
+        let attachments = self.attachments.statistics();
         Signals {
             bucket_failure: self.attachments.failure(),
             scanner_failure: self.scanner.failure(),
             scanner_missing: self.takes_uploads && self.scanner.is_missing(),
-            attachments_lost: self.attachments.statistics().lost,
+            attachments_lost: attachments.lost,
+            // A node that has not checked yet must not promise that it has all photos.
+            attachments_to_fetch: attachments
+                .missing
+                .saturating_sub(attachments.lost)
+                .max(attachments.is_missing_unknown.into()),
             attachments_unscanned: self.attachments.scrub_summary().map_or(0, |scrub| scrub.unscanned),
+            // An unreadable state must not promise that the nodes have all photos.
+            bucket_in_use: !self
+                .cluster
+                .view()
+                .storage()
+                .is_ok_and(|choice| choice.storage == Storage::Nodes),
             rehearsal,
             clock_deviation_ms: self.cluster.clock_deviation_ms(),
             clock_step_ms: self.cluster.clock_step_ms(),
             log_time_ahead_ms: self.cluster.log_time_ahead_ms(),
             snapshot_failing: self.cluster.is_snapshot_failing(),
+            backup_lag_ms: self.backup_lag_ms(),
             pages_failing: self
                 .publisher
                 .get()
@@ -115,6 +130,11 @@ impl Operations for Gateway {
                 cluster::DiskLevel::Critical => DiskState::Critical,
             },
             lost_index: member.lost_index,
+            site: member.site,
+            round_trip_us: member
+                .round_trip
+                .filter(|_| member.reachable)
+                .and_then(|time| u64::try_from(time.as_micros()).ok()),
             peer_address: member.member.peer_address,
             officer_url: member.member.officer_url,
             public_url: member.member.public_url,
@@ -133,6 +153,7 @@ impl Operations for Gateway {
             term: status.term,
             leader: status.leader.map(|leader| leader.0),
             nodes: nodes.collect(),
+            preferred_sites: self.cluster.sites().preferred,
             index: status.applied,
             last_index: status.last_index,
             committed: status.committed,
@@ -210,6 +231,10 @@ impl Operations for Gateway {
         })
     }
 
+    fn set_sites(&self, change: SitesChange) -> BoxFuture<'_, Result<(), OperationError>> {
+        Box::pin(async move { self.cluster.set_sites(change).await.map_err(operation_error) })
+    }
+
     fn drain(&self) -> BoxFuture<'_, Result<NodeId, OperationError>> {
         Box::pin(async { self.cluster.drain().await.map_err(operation_error) })
     }
@@ -219,6 +244,7 @@ impl Operations for Gateway {
     }
 
     fn note_rollout(&self, note: Option<Rollout>) {
+        self.cluster.note_rollout(note.is_some());
         self.rollout.store(note.map(Arc::new));
     }
 

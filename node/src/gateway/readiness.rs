@@ -76,8 +76,7 @@ impl Gateway {
 
     pub(super) fn officer_checks(&self) -> Vec<HealthCheck> {
         let age_ms = self.cluster.leader_age_ms();
-        let age_ms_max =
-            LEADER_AGE_MS_MAX.max(ELECTIONS_MAX * self.cluster.settings().timers.election_max_ms);
+        let age_ms_max = LEADER_AGE_MS_MAX.max(ELECTIONS_MAX * self.cluster.timers().election_max_ms);
         // An unreadable state must not fail the `founded` check. The `apply` check reports that problem.
         let unfounded = self.cluster.view().ledger().is_ok_and(|ledger| ledger.level == 0);
         vec![

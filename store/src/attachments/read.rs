@@ -55,6 +55,17 @@ impl<F: Disk> AttachmentFileReader<F> {
         &self.record
     }
 
+    /// The whole attachment with its trailer, as a data directory and a backup store it.
+    pub fn file(&self) -> Result<Vec<u8>, StoreError> {
+        let mut bytes = Vec::new();
+        for offset in (0..self.record.size).step_by(PART_BYTES_MAX) {
+            bytes.extend_from_slice(&self.read(offset, PART_BYTES_MAX)?);
+        }
+        let trailer = super::record::trailer(&self.record);
+        bytes.extend(trailer.map_err(StoreError::file(format!("reading {}", self.path)))?);
+        Ok(bytes)
+    }
+
     /// Reads up to `length` bytes from `offset`, but never more than [`PART_BYTES_MAX`]. The result is empty at the end
     /// of the attachment.
     pub fn read(&self, offset: u64, length: usize) -> Result<Bytes, StoreError> {

@@ -8,19 +8,22 @@
 //! DIR/partial/SHA256             an object of which a part has arrived
 //! DIR/partial/MANIFEST           the manifest of the unfinished backup
 //! DIR/blobs/                     attachments, which `rakit backup --photos` copies
+//! DIR/log/EPOCH/                 batches of log entries, which `rakit backup follow` writes
 //! ```
 //!
 //! Invariant: a backup exists if and only if its manifest does. An object gets its name only after its bytes were read
 //! back and matched the hash. Shared objects are stored once, so backups are incremental.
 
 mod directory;
+mod log;
 mod manifest;
 mod source;
 mod verify;
 
-pub use crate::records::{BackupManifest, BackupObject, ObjectKind};
+pub use crate::records::{BackupManifest, BackupObject, BatchEntry, LogBatch, LogLink, ObjectKind};
 pub(crate) use directory::object_path;
 pub use directory::{BackupDirectory, ObjectProgress};
+pub use log::BATCH_BYTES_MAX;
 pub use source::BackupSource;
 pub(crate) use verify::founded_ledger;
 pub use verify::{Fault, VerifiedBackup};

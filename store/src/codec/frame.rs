@@ -47,6 +47,7 @@ pub(super) enum Format {
     ManifestV1,
     AttachmentV1,
     BackupV1,
+    LogBatchV1,
 }
 
 impl Format {
@@ -63,6 +64,7 @@ impl Format {
             Self::ManifestV1 => 0x51,
             Self::AttachmentV1 => 0x61,
             Self::BackupV1 => 0x62,
+            Self::LogBatchV1 => 0x63,
         }
     }
 }

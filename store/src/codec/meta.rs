@@ -6,11 +6,12 @@ use super::frame::{
     CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Format, Stored, seal, unseal,
 };
 use super::v1::{choice, record};
-use crate::entry::{LogId, Vote};
+use crate::entry::{LogId, Payload, Vote};
 use crate::identity::Identity;
 use crate::records::{
-    AttachmentMetadata, AttachmentRecord, BUCKETS, BackupManifest, BackupObject, Manifest, ManifestFile,
-    MediaType, ObjectKind, Scan, ScanResult, SnapshotMeta, StateSums, Totals,
+    AttachmentMetadata, AttachmentRecord, BUCKETS, BackupManifest, BackupObject, BatchEntry, LogBatch,
+    LogLink, Manifest, ManifestFile, MediaType, ObjectKind, Scan, ScanResult, SnapshotMeta, StateSums,
+    Totals,
 };
 
 /// Records how much of the log has been applied to the state. This row is written atomically with the applied changes.
@@ -165,6 +166,32 @@ record! {
     }
 }
 
+choice! {
+    PayloadV1 for Payload {
+        1 => Blank,
+        2 => Proposal(frame: Vec<u8>),
+        3 => Membership(frame: Vec<u8>),
+    }
+}
+
+record! {
+    BatchEntryV1 for BatchEntry { term: u64, payload: PayloadV1, state_hash: Option<u128> }
+}
+
+record! {
+    LogLinkV1 for LogLink { id: LogIdV1, fingerprint: Option<u64> }
+}
+
+record! {
+    LogBatchV1 for LogBatch {
+        cluster: [u8; 16],
+        epoch: u64,
+        previous: LogLinkV1,
+        log_time: u64,
+        entries: Vec<BatchEntryV1>,
+    }
+}
+
 impl Stored<Bytes> for Vec<u8> {
     fn of(value: &Bytes) -> Self {
         value.to_vec()
@@ -200,4 +227,5 @@ frames! {
     encode_attachment_totals, decode_attachment_totals: Totals as TotalsV1, AttachmentV1;
     encode_manifest, decode_manifest: Manifest as ManifestV1, ManifestV1;
     encode_backup, decode_backup: BackupManifest as BackupV1, BackupV1;
+    encode_log_batch, decode_log_batch: LogBatch as LogBatchV1, LogBatchV1;
 }

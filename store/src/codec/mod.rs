@@ -30,9 +30,10 @@ pub(crate) use frame::framed;
 pub use frame::{CodecError, DECODED_BYTES_MAX};
 pub(crate) use meta::{
     AppliedRecord, LogPositions, Mark, decode_applied, decode_attachment_record, decode_attachment_totals,
-    decode_backup, decode_identity, decode_log_id, decode_manifest, decode_mark, decode_sums, decode_vote,
-    encode_applied, encode_attachment_record, encode_attachment_totals, encode_backup, encode_identity,
-    encode_log_id, encode_manifest, encode_mark, encode_sums, encode_vote,
+    decode_backup, decode_identity, decode_log_batch, decode_log_id, decode_manifest, decode_mark,
+    decode_sums, decode_vote, encode_applied, encode_attachment_record, encode_attachment_totals,
+    encode_backup, encode_identity, encode_log_batch, encode_log_id, encode_manifest, encode_mark,
+    encode_sums, encode_vote,
 };
 
 use extended::{
@@ -81,6 +82,7 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Neighbourhood(row) => seal(Format::RowV1, &v1::NeighbourhoodV1::of(row)),
         Row::Audit(row) => seal(Format::RowV1, &v1::AuditRecordV1::of(row)),
         Row::Epoch(row) => epoch::seal_epoch(row),
+        Row::Resent(row) => seal(Format::RowV1, &v1::ResentCountsV1::of(row)),
         Row::Complaint(row) => seal(Format::RowV1, &v1::ComplaintV1::of(row)),
         Row::Complaints(row) => seal(Format::RowV1, &v1::ComplaintsV1::of(row)),
         Row::EarlierResult(row) => seal(Format::RowV1, &v1::EarlierResultV1::of(row)),
@@ -92,6 +94,7 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Storage(row) => {
             seal_extended::<_, _, Option<[u8; 16]>>(v1::StorageChoiceV1::of(row), &row.identity)
         }
+        Row::Sites(row) => seal(Format::RowV1, &v1::SitesV1::of(row)),
         Row::Node(row) => seal(Format::RowV1, &v1::NodeReleaseV1::of(row)),
     }
 }
@@ -137,6 +140,7 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
         RowKey::Neighbourhood(..) => Row::Neighbourhood(row_v1::<v1::NeighbourhoodV1, _>(bytes)?),
         RowKey::Audit(..) => Row::Audit(row_v1::<v1::AuditRecordV1, _>(bytes)?),
         RowKey::Epoch(_) => Row::Epoch(epoch::unseal_epoch(bytes)?),
+        RowKey::Resent(_) => Row::Resent(row_v1::<v1::ResentCountsV1, _>(bytes)?),
         RowKey::EarlierResult(..) => Row::EarlierResult(row_v1::<v1::EarlierResultV1, _>(bytes)?),
         RowKey::SeatPlan(_) => Row::SeatPlan(row_v1::<v1::SeatPlanV1, _>(bytes)?),
         RowKey::Amendment(..) => Row::Amendment(row_v1::<v1::AmendmentRecordV1, _>(bytes)?),
@@ -153,6 +157,7 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
             )?)
         }
         RowKey::Import(..) => Row::Import(row_v1::<u64, _>(bytes)?),
+        RowKey::Sites => Row::Sites(row_v1::<v1::SitesV1, _>(bytes)?),
         RowKey::Node(_) => Row::Node(row_v1::<v1::NodeReleaseV1, _>(bytes)?),
         RowKey::Complaint(..) => Row::Complaint(row_v1::<v1::ComplaintV1, _>(bytes)?),
         RowKey::Complaints(..) => Row::Complaints(row_v1::<v1::ComplaintsV1, _>(bytes)?),

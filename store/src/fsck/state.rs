@@ -66,12 +66,14 @@ impl FindingsByKind {
             | RowKey::Attachment(_)
             | RowKey::Audit(..)
             | RowKey::Epoch(_)
+            | RowKey::Resent(_)
             | RowKey::SeatPlan(_)
             | RowKey::EarlierResult(..)
             | RowKey::Log
             | RowKey::LogNode(..)
             | RowKey::Signatures
             | RowKey::Storage
+            | RowKey::Sites
             | RowKey::Node(_) => {}
         }
     }

@@ -70,11 +70,13 @@ impl DirtyRegions {
             | RowKey::Neighbourhood(..)
             | RowKey::Audit(..)
             | RowKey::Epoch(_)
+            | RowKey::Resent(_)
             | RowKey::Node(_)
             | RowKey::Log
             | RowKey::LogNode(..)
             | RowKey::Signatures
             | RowKey::Storage
+            | RowKey::Sites
             | RowKey::Import(..)
             | RowKey::Complaint(..) => {}
         }

@@ -54,12 +54,14 @@ pub(crate) fn bucket_of(key: &RowKey) -> usize {
         | RowKey::Username(_)
         | RowKey::Session(_)
         | RowKey::Epoch(_)
+        | RowKey::Resent(_)
         | RowKey::SeatPlan(_)
         | RowKey::EarlierResult(..)
         | RowKey::Log
         | RowKey::LogNode(..)
         | RowKey::Signatures
         | RowKey::Storage
+        | RowKey::Sites
         | RowKey::Node(_) => 0,
         RowKey::Change(..)
         | RowKey::Attachment(_)

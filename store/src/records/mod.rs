@@ -4,10 +4,12 @@
 //! types.
 
 mod attachment;
+mod log_batch;
 mod manifest;
 mod sums;
 
 pub use attachment::{AttachmentRecord, Totals};
+pub use log_batch::{BatchEntry, LogBatch, LogLink};
 pub use manifest::{BackupManifest, BackupObject, Manifest, ManifestFile, ObjectKind, SnapshotMeta};
 pub use sums::{BUCKETS, StateSums};
 pub use tally::attachment::{AttachmentMetadata, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult};

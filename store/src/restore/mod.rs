@@ -6,7 +6,9 @@
 //! values. The format marker is written last, so no node serves a directory that a crash left incomplete.
 
 mod attachments;
+mod point;
 mod replay;
+mod sites;
 mod survivor;
 
 use bytes::Bytes;
@@ -29,7 +31,9 @@ use crate::{directory, keys, log};
 pub use crate::machine::fence::{FenceKind, LEADER_LACKS_ENTRY, LOST_ENTRY};
 pub use crate::records::INDEX_LEAP;
 pub use attachments::lost_attachments;
+pub use point::{Replay, ReplayedState, RestorePoint};
 pub use replay::{BAD_ENTRIES_MAX, BadEntry};
+pub use sites::stored_sites;
 pub use survivor::{Fence, Survivor, SurvivorReport};
 
 pub const TERM_LEAP: u64 = 1_000;
@@ -86,6 +90,15 @@ pub fn restore<D: Disk>(
     })
 }
 
+/// Restores the state at a restore point onto an empty disk.
+pub fn restore_replayed<D: Disk>(
+    disk: &D,
+    replayed: &ReplayedState<D>,
+    plan: &EpochPlan,
+) -> Result<NewEpoch, StoreError> {
+    establish(disk, plan, |state, _| replayed.copy_to(disk, state).map(|()| replayed.sums))
+}
+
 /// Creates a data directory on an empty disk, from the state and the log of a surviving node. The plan's record names
 /// the last entry to keep and the entries to skip. An entry with more [work](tally::work) than `entry_work_max` is an
 /// error.
@@ -118,7 +131,12 @@ fn establish<D: Disk>(
     disk.make_directory(&state).map_err(StoreError::file(format!("making {state}")))?;
     let before = fill(&state, &held)?;
     let record = EpochRecord { hash: before.state, ..plan.record.clone() };
-    let position = leap(LogId { term: record.term, index: record.index });
+    // A restore to an earlier epoch also leaps over the indexes of the epochs since.
+    let skipped = plan.identity.epoch.saturating_sub(record.epoch).saturating_sub(1);
+    let position = leap(LogId {
+        term: record.term.saturating_add(TERM_LEAP.saturating_mul(skipped)),
+        index: record.index.saturating_add(INDEX_LEAP.saturating_mul(skipped)),
+    });
     let engine = disk.open(&state, Purpose::State, OpenMode::Open)?;
     let copied = rewrite(&engine, plan, record)?;
     if copied.content != before.content || copied.forms != before.forms {

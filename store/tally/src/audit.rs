@@ -33,7 +33,8 @@ impl Actor {
             Principal::Operator => Self::Operator,
             Principal::Session { account, .. }
             | Principal::Sms { account, .. }
-            | Principal::Import { account, .. } => Self::Account(account),
+            | Principal::Import { account, .. }
+            | Principal::Resend { account, .. } => Self::Account(account),
             Principal::Public => Self::Public,
         }
     }

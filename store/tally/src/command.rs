@@ -21,6 +21,7 @@ use crate::ids::{
 use crate::log::LogCommand;
 use crate::region::{Level, RegionCode, StationCode};
 use crate::seats::SeatPlan;
+use crate::sites::SitesChange;
 use crate::station::{StationKind, Submission};
 use crate::storage::Storage;
 
@@ -175,6 +176,8 @@ pub enum Command {
         before: Option<[u8; 16]>,
         after: [u8; 16],
     },
+    /// Changes the sites of nodes, or the sites that should lead. Requires feature level 10.
+    SetSites(SitesChange),
     /// Records requests that a node rejected.
     Observe(Vec<Observation>),
     /// Records in the state and in the audit log which release a node started with. Requires feature level 2.

@@ -1,11 +1,14 @@
-//! Records of disaster recovery: one permanent record per epoch.
+//! Records of disaster recovery: one permanent record per epoch, and counts of the lost writes that came back.
 //!
-//! Invariant: no command creates or changes such a record. The record is one of the initial rows of a new epoch, so
+//! Invariant: no command creates or changes an epoch's record. It is one of the initial rows of a new epoch, so
 //! every node of that epoch has it. The state hash covers it like any other row.
 
 use alloc::vec::Vec;
 
 use crate::ids::{LogTime, NodeId};
+
+/// From this feature level on, resent writes are counted.
+pub const RESEND_LEVEL: u32 = 10;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum EpochCause {
@@ -70,4 +73,13 @@ pub struct Omissions {
     pub skipped: Vec<u64>,
     /// The last index of the old log, if the recovery stopped before it.
     pub dropped_through: Option<u64>,
+}
+
+/// The lost writes that clients sent again during one epoch. Those of a rehearsal are not counted.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct ResentCounts {
+    /// Forms of stations that had none.
+    pub forms: u64,
+    pub corrections: u64,
+    pub photos: u64,
 }

@@ -54,6 +54,7 @@ pub mod rules;
 pub mod sample;
 pub mod seats;
 pub mod shares;
+pub mod sites;
 pub mod state;
 pub mod station;
 pub mod storage;

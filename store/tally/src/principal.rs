@@ -29,6 +29,12 @@ pub enum Principal {
         session: SessionId,
         import: ImportId,
     },
+    /// A session that repeats a write which was acknowledged in an earlier epoch, and lost. It has the session's rights,
+    /// and its events are counted.
+    Resend {
+        account: AccountId,
+        session: SessionId,
+    },
 }
 
 impl Principal {
@@ -36,11 +42,16 @@ impl Principal {
     pub const fn account(self) -> AccountId {
         match self {
             Self::System | Self::Operator => AccountId::SYSTEM,
-            Self::Session { account, .. } | Self::Sms { account, .. } | Self::Import { account, .. } => {
-                account
-            }
+            Self::Session { account, .. }
+            | Self::Sms { account, .. }
+            | Self::Import { account, .. }
+            | Self::Resend { account, .. } => account,
             Self::Public => AccountId::PUBLIC,
         }
+    }
+
+    pub const fn resends(self) -> bool {
+        matches!(self, Self::Resend { .. })
     }
 
     pub const fn import(self) -> Option<ImportId> {

@@ -10,7 +10,7 @@ use crate::audit::AuditRecord;
 use crate::complaint::{Complaint, Complaints};
 use crate::contest::Contest;
 use crate::earlier::EarlierResult;
-use crate::epoch::EpochRecord;
+use crate::epoch::{EpochRecord, ResentCounts};
 use crate::ids::{
     AccountId, AttachmentId, ContestId, Fingerprint, ImportId, LogTime, NodeId, RequestKey, SessionId,
 };
@@ -19,6 +19,7 @@ use crate::neighbourhood::Neighbourhood;
 use crate::outcome::Outcome;
 use crate::region::{Region, RegionCode, StationCode};
 use crate::seats::SeatPlan;
+use crate::sites::Sites;
 use crate::station::{Event, Station, Tally};
 use crate::storage::StorageChoice;
 
@@ -78,6 +79,10 @@ pub enum RowKey {
     Storage,
     /// The log entry at this index has events of this import. This key exists from feature level 10 on.
     Import(ImportId, u64),
+    /// The sites of the nodes. This key exists from feature level 10 on.
+    Sites,
+    /// The writes that were resent during this epoch. This key exists from feature level 10 on.
+    Resent(u64),
 }
 
 /// A map of rows. It iterates in insertion order, so results do not depend on the hasher. A sorted map is too slow: it
@@ -124,6 +129,8 @@ pub enum Row {
     Storage(StorageChoice),
     /// The account that ran the import.
     Import(AccountId),
+    Sites(Sites),
+    Resent(ResentCounts),
 }
 
 /// The release that a node runs, recorded when it first started with that release.

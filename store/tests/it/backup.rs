@@ -2,9 +2,11 @@
 //! new epoch.
 
 use bytes::Bytes;
-use store::backup::{BackupDirectory, BackupSource, ObjectProgress};
+use store::backup::{BackupDirectory, BackupSource, BatchEntry, LogBatch, LogLink, ObjectProgress};
 use store::engine::{Disk, Engine, OpenMode, Purpose};
-use store::restore::{EpochPlan, INDEX_LEAP, Survivor, TERM_LEAP, leap, recover, restore};
+use store::restore::{
+    EpochPlan, INDEX_LEAP, Replay, RestorePoint, Survivor, TERM_LEAP, leap, recover, restore,
+};
 use store::{Identity, LogId, Machine, MemoryDisk, Options, RocksDisk, StoreError, create_on, open_on};
 use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::ids::{LogTime, NodeId, SessionId, hex};
@@ -340,5 +342,80 @@ fn log_detects_deleted_files_while_open() {
         // Retry, because the open database may create a file while its directory is being removed.
         assert!((0..10).any(|_| disk.remove_tree(deleted).is_ok()));
         assert!(log.missing_file().unwrap().unwrap().starts_with(deleted));
+    }
+}
+
+#[test]
+fn log_batch_matches_golden_bytes() {
+    let batch = LogBatch {
+        cluster: [0x11; 16],
+        epoch: 2,
+        previous: LogLink { id: LogId { term: 7, index: 1_000 }, fingerprint: Some(5) },
+        log_time: LogTime(9),
+        entries: vec![
+            BatchEntry { term: 7, payload: store::Payload::Blank, state_hash: None },
+            BatchEntry {
+                term: 7,
+                payload: store::Payload::Proposal(Bytes::from_static(b"ab")),
+                state_hash: Some(6),
+            },
+            BatchEntry {
+                term: 8,
+                payload: store::Payload::Membership(Bytes::from_static(b"c")),
+                state_hash: None,
+            },
+        ],
+    };
+    assert_eq!(hex(&batch.encode()), include_str!("../golden/log-batch-v1.hex").trim());
+    assert_eq!(LogBatch::decode(&batch.encode()), Ok(batch));
+}
+
+#[test]
+fn log_batch_has_only_applied_entries_and_shows_where_it_cannot_continue() {
+    let (_disk, (log, machine)) = memory();
+    let all = entries(1, &[founding(), reports(4)].concat());
+    append(&log, &all);
+    machine.apply(all[..6].to_vec()).unwrap();
+    let read = |after| {
+        let batch = LogBatch::read(&log, &machine, after).unwrap();
+        (batch.previous.id.index, batch.entries.len())
+    };
+    assert_eq!([0, 2, 6, 7, u64::MAX].map(read), [(0, 6), (2, 4), (6, 0), (6, 0), (6, 0)]);
+    log.purge(all[2].id).unwrap();
+    assert_eq!([1, 3, 4].map(read), [(3, 0), (3, 3), (4, 2)]);
+
+    // The state is ahead of a log that holds other entries, as after the installation of a snapshot.
+    let later = store::LogEntry { id: LogId { term: 4, index: 7 }, payload: store::Payload::Blank };
+    machine.apply(vec![later]).unwrap();
+    assert_eq!(read(6), (7, 0));
+}
+
+#[test]
+fn replay_refuses_a_log_of_another_history() {
+    let (_disk, (log, machine)) = memory();
+    let all = entries(1, &[founding(), reports(4)].concat());
+    append(&log, &all);
+    machine.apply(all[..5].to_vec()).unwrap();
+    let mut directory = BackupDirectory::open_or_create(MemoryDisk::new()).unwrap();
+    let backup = machine.build_backup().unwrap();
+    fetch(&backup, &mut directory);
+    let verified = directory.verify_rows(backup.manifest(), &MemoryDisk::new()).unwrap();
+    machine.apply(all[5..].to_vec()).unwrap();
+    let replay = |change: fn(&mut LogBatch)| {
+        let mut batch = LogBatch::read(&log, &machine, 3).unwrap();
+        change(&mut batch);
+        let mut replay = Replay::begin(&directory, &verified, &MemoryDisk::new(), RestorePoint::Newest)?;
+        replay.apply(&batch)?;
+        replay.finish().map(|state| (state.last.index, state.sums.state))
+    };
+    assert_eq!(replay(|_| {}).unwrap(), (8, machine.state_hash().hash));
+    let changes: [fn(&mut LogBatch); 4] = [
+        |batch| batch.epoch = 2,
+        |batch| batch.previous.id.index = 6,
+        |batch| batch.entries[1].term = 2,
+        |batch| batch.entries[3].payload = store::Payload::Blank,
+    ];
+    for change in changes {
+        assert!(matches!(replay(change), Err(StoreError::BackupRefused(_))));
     }
 }

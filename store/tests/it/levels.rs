@@ -202,6 +202,24 @@ fn storage_choice_matches_golden_bytes() {
 }
 
 #[test]
+fn sites_match_golden_bytes() {
+    use tally::sites::{Sites, SitesChange};
+    let nodes = vec![(NodeId(1), Some("jakarta".to_owned())), (NodeId(1_004), None)];
+    let changes = [
+        SitesChange { nodes, preferred: None },
+        SitesChange { nodes: Vec::new(), preferred: Some(vec!["batam".to_owned()]) },
+    ];
+    let item = |change| Item { request: None, command: Command::SetSites(change) };
+    let sites = Sites { nodes: vec![(NodeId(1), "jakarta".to_owned())], preferred: vec!["batam".to_owned()] };
+    golden_values(
+        "sites-v1",
+        &[proposal(1, changes.map(item).into())],
+        &[],
+        &[(RowKey::Sites, Row::Sites(sites))],
+    );
+}
+
+#[test]
 fn bucket_identity_matches_golden_bytes() {
     use tally::storage::{Storage, StorageChoice};
     let item =
@@ -325,4 +343,13 @@ fn import_and_its_undo_match_golden_bytes() {
     let rows: Vec<_> = rows.map(|(key, row)| (key.clone(), row.clone())).collect();
     assert_eq!(rows.len(), 6);
     golden_values("import-undo-v1", &proposals, &[], &rows);
+}
+
+#[test]
+fn resend_and_its_counts_match_golden_bytes() {
+    use tally::ids::{AccountId, SessionId};
+    let phone = tally::command::Principal::Resend { account: AccountId(2), session: SessionId([3; 16]) };
+    let proposed = tally::sample::proposal(phone, 1, vec![tally::sample::item(Command::TouchSession)]);
+    let counts = tally::epoch::ResentCounts { forms: 70_000, corrections: 2, photos: 300 };
+    golden_values("resend-v1", &[proposed], &[], &[(RowKey::Resent(2), Row::Resent(counts))]);
 }

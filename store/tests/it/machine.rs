@@ -71,12 +71,14 @@ fn check_rows<E: Engine>(machine: &Machine<E>, model: &Model) {
             | RowKey::RequestQueue(_)
             | RowKey::Neighbourhood(..)
             | RowKey::Epoch(_)
+            | RowKey::Resent(_)
             | RowKey::Amendment(..)
             | RowKey::EarlierResult(..)
             | RowKey::Log
             | RowKey::LogNode(..)
             | RowKey::Signatures
             | RowKey::Storage
+            | RowKey::Sites
             | RowKey::Import(..)
             | RowKey::SetAside(..) => view.range(key, key, 1).unwrap().pop().map(|(_, row)| row),
         };

@@ -163,6 +163,9 @@ catalog! {
     if_match_missing(): "Langkah ini perlu If-Match dengan revisi.", "This step needs If-Match with a revision.";
     preconditions_conflict(): "If-Match dan If-None-Match tidak boleh bersama.",
         "If-Match and If-None-Match exclude each other.";
+    site_name_wrong(most): "Harus 1 sampai {most} huruf kecil, angka, titik, - atau _.",
+        "Must be 1 to {most} lower-case letters, digits, dots, - or _.";
+    too_many_sites(most): "Paling banyak {most} lokasi.", "At most {most} sites.";
     event_id_wrong(): "Harus nomor kejadian yang terakhir dilihat.", "Must be the id of the last event seen.";
     range_wrong(): "Harus bytes=AWAL- atau bytes=AWAL-AKHIR, satu bagian saja.",
         "Must be one range: bytes=FIRST- or bytes=FIRST-LAST.";

@@ -112,6 +112,12 @@ catalog! {
         "simpul {node} hidup tetapi tidak melaporkan lampirannya; periksa diskanya, atau hentikan",
         "node {node} runs but does not report its attachments; check its disk, or stop it";
 
+    // Sites
+    sites_need_level(level): "lokasi perlu tingkat fitur {level}; jalankan `rakit level raise --all`",
+        "sites need feature level {level}; run `rakit level raise --all`";
+    site_without_voter(site): "tidak ada pemilik suara di lokasi {site}; lihat lokasinya dengan `rakit node list`",
+        "no voter is at site {site}; see the sites with `rakit node list`";
+
     // Messages about feature levels
     release_unsupported(node, oldest, newest, level):
         "rilis simpul {node} mengenal tingkat {oldest} sampai {newest}, klaster di tingkat {level}; jalankan dahulu rilis simpul lain di sana",
@@ -135,6 +141,8 @@ catalog! {
         "no leader confirms that this node's state is current";
     backup_quarantined(reason): "keadaan simpul ini dikarantina ({reason}): ambil cadangan dari simpul lain",
         "this node's state is quarantined ({reason}): take the backup from another node";
+    backup_of_other_history(): "cadangan itu bukan dari klaster dan epoch ini",
+        "that backup is not of this cluster and epoch";
     backups_busy(): "cadangan lain sedang diambil; coba lagi", "other backups are being fetched; try again";
     hash_not_remembered():
         "tidak ada hash yang diingat di indeks itu; GET /api/v1/state-hash/points mendaftar yang ada",

@@ -89,8 +89,8 @@ async function longBallot(stage) {
   await look(page, "baca");
   await tap(page.getByRole("button", { name: "Kirim" }));
   await phone.receipt();
-  // The photos follow their form, and leave the phone once the cluster has named them.
-  await until("no photo on the phone", async () => (await phone.stored("photos")).length === 0);
+  // The photos follow their form.
+  await until("no waiting photo", async () => (await phone.stored("receipts")).every(({ photos }) => !photos || photos.state === "attached"));
   const stored = await stage.station(0, stage.officer, DPR, station);
   equal([stored.form.votes, stored.attachments.length], [votes, 20], "the stored form");
   stage.measured({ appBytes, signInBytes, options: options.length, ...effort });

@@ -46,7 +46,7 @@ async function whileTheScannerIsDown(stage) {
   symlinkSync(stage.scanner.socket, stage.scanner.link);
   await phone.page.reload();
   await phone.shows("1 foto sudah diterima");
-  await until("no photo on the phone", async () => (await phone.stored("photos")).length === 0);
+  await until("no waiting photo", async () => (await phone.stored("receipts")).every(({ photos }) => !photos || photos.state === "attached"));
   equal(await seen(stage, first), [[], 1, ["report", "correction", "photos"]], "the corrected form");
   equal([await seen(stage, second), await alarm(stage)], [[[], 1, ["report", "photos"]], false], "the other form and the alarm");
   await phone.close();

@@ -28,7 +28,7 @@ async function beforeTheForm(stage) {
   equal(seen, [201, 201], "uploads");
   const there = await stage.station(0, stage.officer, PPWP, station);
   equal([stage.revisions(there), there.attachments.length], [[1], 2], "revisions and attachments");
-  equal((await phone.stored("photos")).length, 0, "photos left on the phone");
+  equal([(await phone.stored("receipts"))[0].photos.state, (await phone.stored("photos")).length], ["attached", 2], "the copies on the phone");
   await phone.close();
 }
 

@@ -2,6 +2,8 @@
 // the app's modules, which use some of these APIs on load.
 
 const stores = new Map();
+/** Limits the database to this many photos. Over the limit, storing a photo fails as on a full phone. */
+export const space = { photosMax: Infinity };
 const keep = (value) => structuredClone(value);
 
 /** Answers a request of the database in a later turn, as a browser does. */
@@ -23,7 +25,10 @@ function storeIn(transaction, name) {
   return {
     get: (id) => asked(transaction, keep(rows.get(id))),
     getAll: (range) => asked(transaction, [...rows].filter((row) => within(row, range)).map(([, value]) => keep(value))),
-    put: (value) => asked(transaction, rows.set(value.id, keep(value)) && undefined),
+    put: (value) => {
+      if (name === "photos" && !rows.has(value.id) && rows.size >= space.photosMax) throw new DOMException("full", "QuotaExceededError");
+      return asked(transaction, rows.set(value.id, keep(value)) && undefined);
+    },
     delete: (id) => asked(transaction, rows.delete(id) && undefined),
   };
 }
@@ -54,6 +59,11 @@ const phone = {
   dispatchEvent: () => true, document: { querySelector: () => null },
 };
 for (const [name, value] of Object.entries(phone)) Object.defineProperty(globalThis, name, { value, configurable: true, writable: true });
+
+/** Empties the database. */
+export function wipe() {
+  for (const rows of stores.values()) rows.clear();
+}
 
 /**
  * Installs a mock server: `answer({method, path, headers, body})` gives {status, body}, or a promise of it.

@@ -12,6 +12,7 @@ import { FORM } from "./ballot.mjs";
 const WORK = { account: "kpps", contest: "ppwp", kind: "report" };
 const PHOTO = "ab".repeat(32);
 const LOCKED = { status: 409, body: { code: "invalid-state", state: "certified", current_revision: 1 } };
+const STATUS = { status: 200, body: { cluster: "a", epoch: 1, index: 7, level: 1 } };
 const taken = (revision) => ({ status: 201, body: { receipt: { revision, index: 7 }, state: "reported", flags: [] } });
 
 /** A draft for a new station, by a signed-in officer. */
@@ -73,7 +74,7 @@ test("a photo that the phone cannot store is not added to the form", async () =>
 
 test("a correction sends its reason without a confirmation; a first form sends none", async () => {
   const base = { revision: 1, form: FORM };
-  const calls = serve(() => taken(2));
+  const calls = serve(({ method }) => (method === "PUT" ? taken(2) : STATUS));
   await sent(await typed("1101012001003", { base, reason: " salah ketik " }));
   await sent(await typed("1101012001004", { reason: "sisa dari konfirmasi yang ditarik" }));
   assert.deepEqual(puts(calls).map(({ body }) => body.reason), ["salah ketik", null]);
@@ -95,7 +96,8 @@ test("another officer's equal form does not remove photos from the phone", async
   assert.deepEqual([(await queued(draft)).problem.code, (await read("photos", "foto"))?.sha256], ["stale-revision", PHOTO]);
   serve(there([{ sha256: PHOTO }]));
   assert.equal(await sent(await read("drafts", draft.id)), undefined);
-  assert.deepEqual([(await receiptsOf(draft))[0].late, await read("photos", "foto")], [true, undefined]);
+  const [{ late, photos }] = await receiptsOf(draft);
+  assert.deepEqual([late, photos], [true, { ids: ["foto"], state: "attached", bytes: 3 }]);
 });
 
 test("a form does not wait behind a refused form", async () => {
@@ -111,7 +113,7 @@ test("a form does not wait behind the photos of another form", async () => {
   await enqueue(slow, FORM);
   let draining;
   const finishUpload = await new Promise((began) => {
-    serve(({ method }) => (method === "PUT" ? taken(1) : new Promise(began)));
+    serve(({ method }) => (method === "POST" ? new Promise(began) : taken(1)));
     draining = drain();
   });
   const waiting = await sent(await typed("1101012001011"));

@@ -109,7 +109,7 @@ async fn restore_applies_the_given_settings_file() {
 }
 
 /// Recovers a cluster of one from the data of the stopped node 3, and starts it in that node's place.
-async fn recover_last_node(cluster: &Cluster) -> Vec<Process> {
+pub(super) async fn recover_last_node(cluster: &Cluster) -> Vec<Process> {
     let node = &cluster.nodes()[2];
     let old = node.dir.join("data-old");
     fs::rename(node.dir.join("data"), &old).unwrap();

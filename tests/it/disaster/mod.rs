@@ -3,6 +3,7 @@
 
 mod addresses;
 mod backups;
+mod continuous;
 
 use std::fs;
 use std::path::{Path, PathBuf};

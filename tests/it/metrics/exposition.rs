@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{PROMTOOL, families, figure, named, scrape, text};
 use kit::country::stations;
+use tests::client;
 use tests::cluster::Cluster;
 use tests::program::{require, write_file};
 use tests::wait;
@@ -26,6 +27,12 @@ async fn scraped_cluster() -> (Cluster, usize, Vec<String>) {
     for station in stations().iter().take(FORMS) {
         officer.report(station, [30, 20, 10], 1).await;
     }
+    // The lag of a continuous backup is exported once it has reported. A real one would also take a full backup.
+    let status = cluster.ops(leader, "/api/v1/cluster").await.unwrap().json();
+    let now_ms = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis();
+    let query = format!("cluster={}&epoch=1&time_ms={now_ms}", status["cluster"].as_str().unwrap());
+    let report = cluster.http().put(format!("{}/api/v1/backup/log?{query}", cluster.nodes()[leader].ops));
+    client::send(report).await.unwrap().expect_status(204);
     let metrics = wait::until("all metrics, with the same leader as before the writes", async || {
         let mut metrics = Vec::new();
         for node in 0..3 {

@@ -12,6 +12,7 @@ use kit::minio::Minio;
 use kit::wait::PATIENCE;
 use rustix::process::Signal;
 use tests::files::text;
+use tests::follower::Follower;
 use tests::pictures::pdf;
 use tests::program::{command, run};
 use tests::{process, wait};
@@ -312,4 +313,43 @@ async fn config_check_fails_exactly_where_a_backup_fails() {
     assert!(checked.stdout.contains("range requests fail"), "{checked:?}");
     site.back_up().await.expect_code(0);
     assert_eq!(site.verify().await.expect_code(0).json()["photos"], 1);
+}
+
+#[tokio::test]
+#[ignore = "needs clamd and MinIO"]
+async fn follower_stores_log_and_photos_under_object_lock_with_a_key_that_cannot_delete() {
+    let mut site = Site::with(Minio::start_locked(&std::env::temp_dir()).await.unwrap()).await;
+    let with_all_rights = site.settings.clone();
+    site.settings.extend(site.store.key_without_delete().await.unwrap());
+    site.report_small().await;
+    let follower = Follower::start(&site.world.cluster, BACKUPS, &site.settings);
+    follower.follows().await;
+    let officer = site.world.cluster.admin(0).await;
+    named_photo(&officer, 1).await;
+    site.refuse("PUT /foto/cadangan/log/", 403, "AccessDenied");
+    officer.report(&stations()[2], [3, 2, 1], 0).await;
+    follower.prints("the log is not copied").await;
+    site.answer(|_| Action::Pass);
+    for station in &stations()[3..6] {
+        follower.stores(officer.report(station, [3, 2, 1], 0).await).await;
+    }
+    wait::until("both photos", async || {
+        (site.verify().await.expect_code(0).json()["photos"] == 2).then_some(())
+    })
+    .await;
+    assert_eq!(follower.stop(Signal::TERM).await, Some(0));
+
+    let follower = Follower::start(&site.world.cluster, BACKUPS, &site.settings);
+    let listed = follower.stores(officer.report(&stations()[6], [3, 2, 1], 0).await).await;
+    assert_eq!(listed["log"][0]["files"], 1, "{listed}");
+    follower.stop(Signal::KILL).await;
+    let target = site.world.cluster.folder().join("restored");
+    let made = site.rakit(&["restore", BACKUPS, "--cluster-dir", text(&target)]).await.expect_code(0).json();
+    assert_eq!([&made["forms"], &made["photos"], &made["photos_lost"]], [7, 2, 0], "{made}");
+
+    site.back_up().await.expect_code(0);
+    site.prune().await.expect_code(5);
+    site.settings = with_all_rights;
+    assert_eq!(site.prune().await.expect_code(0).json()["log_files"], 1);
+    assert_eq!(site.verify().await.expect_code(0).json()["forms"], 7);
 }

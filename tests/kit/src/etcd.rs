@@ -11,6 +11,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 use tokio::process::Command;
 
+use crate::links::{Distance, LinkProxy, Links};
 use crate::process::{Process, tethered};
 use crate::wait::{PATIENCE, poll};
 use crate::{command, ports, tls};
@@ -44,6 +45,7 @@ impl Timers {
 #[derive(Debug)]
 pub struct Etcd {
     members: [Option<Process>; MEMBERS],
+    links: Option<Links>,
     base_port: u16,
     timers: Timers,
     http: reqwest::Client,
@@ -61,6 +63,15 @@ pub async fn version() -> Option<String> {
 impl Etcd {
     /// Starts the members, with their data below `parent`, and waits until all are healthy.
     pub async fn start(parent: &Path, timers: Timers) -> io::Result<Self> {
+        Self::start_distant(parent, timers, None).await
+    }
+
+    /// Like [`Self::start`], with a distance between the members.
+    pub async fn start_distant(
+        parent: &Path,
+        timers: Timers,
+        distance: Option<Distance>,
+    ) -> io::Result<Self> {
         let folder = tempfile::Builder::new().prefix("rakit-etcd-").tempdir_in(parent)?;
         let mut openssl = Command::new("sh");
         let output = command::run(openssl.args(["-c", CERTIFICATES]).current_dir(&folder), PATIENCE).await?;
@@ -70,7 +81,10 @@ impl Etcd {
         let authority = std::fs::read(folder.path().join("ca.pem"))?;
         let http = tls::trusting(&authority)?.timeout(STATUS_MAX).build().map_err(io::Error::other)?;
         let base_port = ports::free(u16::try_from(MEMBERS).map_err(io::Error::other)?)?;
-        let mut etcd = Self { members: Default::default(), base_port, timers, http, authority, folder };
+        let proxies = (0..MEMBERS).map(|member| LinkProxy::of(base_port, member));
+        let links = distance.map(|distance| Links::uniform(proxies, distance)).transpose()?;
+        let mut etcd =
+            Self { members: Default::default(), links, base_port, timers, http, authority, folder };
         etcd.start_members(&[0, 1, 2]).await?;
         Ok(etcd)
     }
@@ -81,7 +95,7 @@ impl Etcd {
     }
 
     fn peer_url(&self, member: usize) -> String {
-        format!("https://127.0.0.1:{}", ports::of(self.base_port, member)[1])
+        format!("https://127.0.0.1:{}", ports::of(self.base_port, member)[2])
     }
 
     /// PIDs of the running members.
@@ -115,7 +129,14 @@ impl Etcd {
         let mut command = tethered("etcd", None);
         command.args(["--name", &name, "--data-dir", &name]);
         command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
-        command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
+        let behind =
+            self.links.as_ref().map(|_| format!("https://{}", LinkProxy::of(self.base_port, member).target));
+        command.args([
+            "--listen-peer-urls",
+            behind.as_ref().unwrap_or(&peer),
+            "--initial-advertise-peer-urls",
+            &peer,
+        ]);
         command.args(["--initial-cluster", &all.join(","), "--log-level", "error"]);
         command.args(["--heartbeat-interval", &self.timers.heartbeat_ms.to_string()]);
         command.args(["--election-timeout", &self.timers.election_ms.to_string()]);

@@ -19,6 +19,7 @@ use crate::dto::regions::RegionPage;
 use crate::dto::results::ResultsPage;
 use crate::dto::rollout::Rollout;
 use crate::dto::session::{Account, SignInBody, SignedIn};
+use crate::dto::sites::{PreferredSitesBody, SiteBody};
 use crate::dto::stations::{StationPage, TallyPage};
 use crate::dto::status::Status;
 use crate::dto::steps::{ReviewBody, Reviewed, StepBody};
@@ -278,6 +279,18 @@ impl<T: Transport> Client<T> {
     pub async fn move_member(&self, member: &MemberBody) -> Answer<()> {
         let call = Call::of(OpsCall::MoveMember, &[&member.id.to_string()]);
         self.call_without_result(&call.with_json(member)?).await
+    }
+
+    /// Sets a member's site; `None` removes it.
+    pub async fn set_site(&self, id: u64, site: Option<String>) -> Answer<()> {
+        let call = Call::of(OpsCall::SetSite, &[&id.to_string()]);
+        self.call_without_result(&call.with_json(&SiteBody { site })?).await
+    }
+
+    /// Names the sites that should lead, the best first.
+    pub async fn prefer_sites(&self, sites: Vec<String>) -> Answer<()> {
+        let call = Call::of(OpsCall::PreferSites, &[]);
+        self.call_without_result(&call.with_json(&PreferredSitesBody { sites })?).await
     }
 
     /// Drains the addressed node: it gives up leadership and reports itself as not ready.

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Condition, list};
+use super::{Condition, list, sites};
 use crate::dto::cluster::{Cluster, Member};
 use crate::dto::roles::{DiskState, NodeRole};
 
@@ -14,6 +14,8 @@ pub const LAG_ENTRIES_MAX: u64 = 1_000;
 const CERTIFICATE_DAYS_MIN: i64 = 14;
 /// A node whose clock is further from the voters' median does not lead.
 const CLOCK_DEVIATION_MS_MAX: u64 = 1_000;
+/// An idle leader writes an entry every ten seconds, so a working backup stays far below this lag.
+const BACKUP_LAG_MS_MAX: u64 = 60_000;
 const LOG_TIME_AHEAD_MS_MAX: u64 = 10 * 60 * 1_000;
 
 /// All conditions that the answering node knows of, the most severe first.
@@ -82,11 +84,15 @@ fn of_cluster(cluster: &Cluster) -> Vec<Condition> {
         (cluster.leader.is_none() || !has_majority(cluster)).then(list::no_leader),
         disks_refuse_forms(cluster).then(list::disks_full),
         cluster.equality.split.map(list::states_split),
+        (signals.backup_lag_ms > Some(BACKUP_LAG_MS_MAX)).then(list::backup_behind),
         (signals.attachments_lost > 0).then(|| list::photos_lost(signals.attachments_lost)),
         (signals.attachments_unscanned > 0).then(|| list::unscanned(signals.attachments_unscanned)),
         (releases.len() > 1).then(|| list::releases(releases.join(", "))),
         halted.map(|reason| list::rollout_halted().because(reason)),
         signals.rehearsal.then(list::rehearsal),
+        // A node without a majority cannot tell which voters are down.
+        sites::Survival::of(cluster).risk().filter(|_| has_majority(cluster)),
+        sites::leader_elsewhere(cluster),
     ];
     found.into_iter().flatten().collect()
 }

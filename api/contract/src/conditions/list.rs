@@ -57,6 +57,9 @@ conditions! {
     StatesSplit: "states-split", Fault, Member, "StatesSplit", states_split(index):
         "data simpul berbeda pada indeks {index}, tanpa mayoritas; hentikan penulisan, simpan semua data, lalu ikuti docs/operating/recover.md",
         "the states differ at index {index}, and none has a majority; stop all writes, keep all data, and follow docs/operating/recover.md";
+    BackupBehind: "backup-behind", Fault, Open, "BackupBehind", backup_behind():
+        "cadangan berkelanjutan tertinggal lebih dari satu menit; periksa `rakit backup follow` dan lognya. Bila sengaja diakhiri: `rakit backup unfollow`",
+        "the continuous backup is over a minute behind; check `rakit backup follow` and its log. If it was ended on purpose: `rakit backup unfollow`";
     PhotosLost: "photos-lost", Warning, Open, "AttachmentsMissing", photos_lost(count):
         "{count} foto tidak punya salinan utuh; lihat dengan `rakit attachments lost`",
         "{count} photos have no intact copy; list them with `rakit attachments lost`";
@@ -72,6 +75,24 @@ conditions! {
     Rehearsal: "rehearsal", Notice, Open, "", rehearsal():
         "latihan sedang berjalan, jadi formulir tidak dihitung sebagai hasil; akhiri dengan `rakit rehearsal end` sebelum penghitungan",
         "a rehearsal is running, so no form counts as a result; run `rakit rehearsal end` before the count";
+
+    // Sites. A cluster whose voters have none has none of these.
+    SiteHasMajority: "site-loss", Warning, Open, "ConditionWarning", site_has_majority(site, there, voters):
+        "penghitungan tidak bertahan bila lokasi {site} hilang: {there} dari {voters} pemilik suara ada di sana, jadi formulir dan foto yang sudah diakui dapat ikut hilang; sebarkan ke tiga lokasi (docs/operating/sites.md)",
+        "the count does not survive the loss of site {site}: it has {there} of {voters} voters, so acknowledged forms and photos may be lost with it; spread the voters over three sites (docs/operating/sites.md)";
+    SiteHasHalf: "site-loss", Warning, Open, "ConditionWarning", site_has_half(site):
+        "penghitungan berhenti bila lokasi {site} hilang: separuh pemilik suara ada di sana; tambahkan pemilik suara di lokasi ketiga (docs/operating/sites.md)",
+        "the count stops at the loss of site {site}: it has half of the voters; add a voter at a third site (docs/operating/sites.md)";
+    SiteUnknown: "site-unknown", Warning, Open, "ConditionWarning", site_unknown(node):
+        "tidak diketahui apakah penghitungan bertahan bila satu lokasi hilang: pemilik suara {node} belum punya lokasi; jalankan `rakit node site {node} NAMA`",
+        "it is unknown whether the count survives the loss of a site: voter {node} has none; run `rakit node site {node} NAME`";
+    // The outage that causes it has its own alert.
+    SiteNeeded: "site-loss", Notice, Open, "", site_needed(site, left, needed):
+        "saat ini penghitungan berhenti bila lokasi {site} hilang: tersisa {left} pemilik suara yang sehat, perlu {needed}",
+        "for now, the count stops at the loss of site {site}: {left} sound voters would be left, {needed} are needed";
+    LeaderElsewhere: "leader-elsewhere", Notice, Open, "", leader_elsewhere(node, site):
+        "pemimpin, simpul {node}, tidak berada di lokasi pilihan {site}; kepemimpinan kembali setelah pemilik suara di sana sehat dan tidak ada simpul yang diistirahatkan atau diganti",
+        "the leader, node {node}, is not at the preferred site {site}; leadership returns once a voter there is fit and no drain or rollout runs";
 
     // A member, as any node may see it
     VoterUnreachable: "silent", Fault, Voter, "NodeDown", voter_unreachable(node, address):

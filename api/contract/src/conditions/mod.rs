@@ -6,9 +6,11 @@
 
 mod detect;
 mod list;
+mod sites;
 
 pub use detect::{LAG_ENTRIES_MAX, disks_refuse_forms, has_majority, lag, of, unreachable};
 pub use list::*;
+pub use sites::Survival;
 use texts::{Language, Message};
 
 use crate::dto::roles::NodeRole;

@@ -42,6 +42,9 @@ pub struct Cluster {
     pub leader: Option<u64>,
     /// The members.
     pub nodes: Vec<Member>,
+    /// The sites that should lead, the best first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub preferred_sites: Vec<String>,
     /// Log index this node has applied.
     pub index: u64,
     /// Last log index on this node.
@@ -63,6 +66,7 @@ pub struct Cluster {
 /// Facts about a node's health, from which its conditions are derived.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 #[serde(default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, each a JSON field")]
 pub struct Signals {
     /// Why this node cannot use the bucket, or what must be repaired there.
     pub bucket_failure: Option<String>,
@@ -74,6 +78,10 @@ pub struct Signals {
     pub attachments_lost: u64,
     /// Attachments in the bucket that have no verdict of the virus scanner. Only the node that scrubs reports them.
     pub attachments_unscanned: u64,
+    /// Attachments of accepted forms that this node has yet to fetch.
+    pub attachments_to_fetch: u64,
+    /// Whether attachments may be only in a bucket.
+    pub bucket_in_use: bool,
     /// Whether a rehearsal is running.
     pub rehearsal: bool,
     /// This node's clock minus the median of the voters' clocks, in milliseconds. Includes `clock_step_ms`.
@@ -84,6 +92,8 @@ pub struct Signals {
     pub log_time_ahead_ms: u64,
     /// Whether the last attempt to build a snapshot failed.
     pub snapshot_failing: bool,
+    /// How far the continuous backup is behind, in milliseconds of log time. Null if the node expects none.
+    pub backup_lag_ms: Option<u64>,
     /// Cached public pages whose last rendering failed.
     pub pages_failing: u64,
     /// Panics since the process started.
@@ -160,6 +170,12 @@ pub struct Member {
     /// The index of an entry that the member acknowledged and then lost. Only the leader that fenced it knows this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_index: Option<u64>,
+    /// Its data centre, if an operator has named one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
+    /// The round trip to it from the node that answers, in microseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub round_trip_us: Option<u64>,
     /// Address for peers.
     pub peer_address: String,
     /// URL for officers.

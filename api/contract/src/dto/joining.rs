@@ -59,12 +59,15 @@ body! {
         pub officer_url: String => with(empty_or_bounded),
         /// URL of the new node's public listener.
         pub public_url: String => with(bounded),
+        /// The new node's data centre. Needs feature level 10.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub site: Option<String> => optional().with(super::sites::name),
     }
 
     fn build(body) -> Option<Self> {
         let (peer_request, server_request, incarnation) = (peer_request?, server_request?, incarnation?);
         let (peer_address, officer_url, public_url) = (peer_address?, officer_url?, public_url?);
-        Some(Self { peer_request, server_request, hosts, incarnation, peer_address, officer_url, public_url })
+        Some(Self { peer_request, server_request, hosts, incarnation, peer_address, officer_url, public_url, site })
     }
 }
 

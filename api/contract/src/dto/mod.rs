@@ -41,6 +41,7 @@ pub mod search;
 pub mod seats;
 pub mod session;
 pub(crate) mod sets;
+pub mod sites;
 pub mod sms;
 pub mod stations;
 pub mod status;

@@ -3,6 +3,7 @@
 use super::cluster::Cluster;
 use super::roles::NodeRole;
 use serde::{Deserialize, Serialize};
+use tally::epoch::ResentCounts;
 use utoipa::ToSchema;
 
 /// Response of `/status`.
@@ -15,6 +16,9 @@ pub struct Status {
     /// Identifiers of the clusters whose backups this cluster continues, oldest first. Present only after a restore.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier_clusters: Vec<String>,
+    /// The lost writes that phones sent again in this epoch. Present from the second epoch and feature level 10 on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resent: Option<Resent>,
     /// Active feature level.
     pub level: u32,
     /// Leader, if known.
@@ -42,6 +46,23 @@ pub struct Status {
     /// The common URL at which officers can reach any node, if one is set. Present only on the officers' listener.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub common_url: Option<String>,
+}
+
+/// Counts of resent writes.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct Resent {
+    /// First forms.
+    pub forms: u64,
+    /// Corrections.
+    pub corrections: u64,
+    /// Photos.
+    pub photos: u64,
+}
+
+impl From<ResentCounts> for Resent {
+    fn from(ResentCounts { forms, corrections, photos }: ResentCounts) -> Self {
+        Self { forms, corrections, photos }
+    }
 }
 
 /// A member of the cluster.
@@ -78,6 +99,7 @@ impl From<Cluster> for Status {
             cluster: status.cluster,
             epoch: status.epoch,
             earlier_clusters: Vec::new(),
+            resent: None,
             level: status.level,
             leader: status.leader,
             nodes: nodes.collect(),

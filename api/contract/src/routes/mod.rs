@@ -21,6 +21,9 @@ pub use public::PublicCall;
 pub(crate) use route::register;
 pub use route::{Access, Body, Content, Listener, Listeners, Register, Reply, Route, Verb};
 
+/// The parameters that nearly every read has.
+pub(crate) const FRESHNESS: Parameters = parameters::FRESHNESS;
+
 /// An operation of the API. The variant names the least privileged listener that serves the operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Operation {

@@ -71,7 +71,7 @@ routes! {
         ListTallies: Get "/api/v1/tallies/{contest}", TOKEN, [FRESHNESS, IN_REGION, FORM_FILTER, PAGING]
             => [page::<Forms>()],
             "Formulir menurut keadaan dan tanda", "Tanpa region: wilayah akun sendiri. Ikuti next sampai null.";
-        PutTally: Put "/api/v1/tallies/{contest}/{station}", TOKEN, [KEY, PRECONDITION],
+        PutTally: Put "/api/v1/tallies/{contest}/{station}", TOKEN, [KEY, PRECONDITION, RESEND],
             body::<TallyBody>(examples::FORM) => [json::<Accepted>(200), json::<Accepted>(201)],
             "Laporkan atau koreksi formulir",
             "Laporan pertama memakai If-None-Match, koreksi memakai If-Match. Tanda terima berarti mayoritas simpul \
@@ -79,7 +79,7 @@ routes! {
         SubmitBatch: Post "/api/v1/batches", TOKEN, [REPLAYS, OF_IMPORT], body::<BatchBody>(examples::BATCH)
             => [json::<BatchResults>(200)],
             "Banyak formulir sekaligus", "Bukan transaksi. Tiap butir punya key dan hasil sendiri; periksa semuanya.";
-        AddAttachments: Post "/api/v1/tallies/{contest}/{station}/photos", TOKEN, [KEY, REVISION],
+        AddAttachments: Post "/api/v1/tallies/{contest}/{station}/photos", TOKEN, [KEY, REVISION, RESEND],
             body::<PhotosBody>(examples::ATTACHMENTS) => [json::<Moved>(200)],
             "Susulkan foto", "Menambahkan lampiran yang sudah diunggah. Angka formulir tidak berubah.";
         HoldTally: Post "/api/v1/tallies/{contest}/{station}/holds", TOKEN, [KEY, REVISION], STEP

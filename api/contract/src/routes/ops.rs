@@ -16,6 +16,7 @@ use crate::dto::epochs::Epochs;
 use crate::dto::joining::{Invitation, InvitationBody, JoinAnswer};
 use crate::dto::log::LogSettings;
 use crate::dto::rollout::Rollout;
+use crate::dto::sites::{PreferredSitesBody, SiteBody};
 use crate::dto::storage::{StorageBody, StorageStatus};
 use crate::dto::witnesses::WitnessBody;
 
@@ -90,6 +91,12 @@ routes! {
         ReplaceMember: Post "/api/v1/cluster/members/{id}/replace", ADMIN, [MEMBER],
             body::<ReplacementBody>(r#"{"by": 5}"#) => [status(204)],
             "Gantikan pemilik suara dengan simpul belajar", "Jumlah pemilik suara tidak berubah.";
+        SetSite: Put "/api/v1/cluster/members/{id}/site", ADMIN, [MEMBER], body::<SiteBody>(r#"{"site": "batam"}"#)
+            => [status(204)],
+            "Tetapkan lokasi anggota", "Lokasi adalah pusat data. Perlu tingkat fitur 10.";
+        PreferSites: Put "/api/v1/cluster/preferred-sites", ADMIN, [],
+            body::<PreferredSitesBody>(r#"{"sites": ["jakarta"]}"#) => [status(204)],
+            "Pilih lokasi pemimpin", "Kepemimpinan kembali ke lokasi terbaik yang sehat. Daftar kosong membatalkannya.";
 
         Drain: Post "/api/v1/cluster/drain", ADMIN, [] => [json::<Leader>(200)],
             "Kosongkan simpul ini", "Simpul melepas kepemimpinan dan melaporkan dirinya tidak siap.";
@@ -114,6 +121,16 @@ routes! {
             "Sebagian isi cadangan", "Jawaban bisa lebih pendek dari yang diminta. Lanjutkan menurut Content-Range.";
         ConfirmBackup: Put "/api/v1/backup/{id}/stored", BACKUP_ROLE, [BACKUP] => [status(204)],
             "Cadangan sudah disimpan", "Kirim setelah seluruh isinya tersimpan.";
+        GetBackupLog: Get "/api/v1/backup/log", BACKUP_ROLE, [LOG_AFTER] => [reply(200, OCTETS)],
+            "Entri log untuk cadangan berkelanjutan", "Hanya entri yang sudah diterapkan, sampai sekitar 1 MiB.";
+        ConfirmBackupLog: Put "/api/v1/backup/log", BACKUP_ROLE, [LOG_STORED] => [status(204)],
+            "Log sudah disimpan", "Sejak ini simpul melaporkan cadangan yang tertinggal.";
+        EndBackupLog: Delete "/api/v1/backup/log", ADMIN, [] => [status(204)],
+            "Akhiri cadangan berkelanjutan", "Simpul ini tidak lagi melaporkan cadangan yang tertinggal.";
+        ListBackupFiles: Get "/api/v1/backup/attachments", BACKUP_ROLE, [CURSOR] => [reply(200, OCTETS)],
+            "Lampiran di diska simpul ini", "32 bita untuk tiap SHA-256. Yang terakhir, dalam heksadesimal, menjadi next.";
+        GetBackupFile: Get "/api/v1/backup/attachments/{sha256}", BACKUP_ROLE, [] => [reply(200, OCTETS)],
+            "Berkas lampiran untuk cadangan", "Isinya diikuti 512 bita metadata.";
 
         ListLostAttachments: Get "/api/v1/attachments/lost", ADMIN, [CURSOR] => [json::<LostAttachments>(200)],
             "Lampiran yang hilang", "Lampiran yang disebut formulir tetapi tidak ditemukan.";

@@ -152,6 +152,7 @@ groups! {
     ];
     REPLAYS: [header("Rakit-Check-Replays", Values::Text, "true", "Tandai ulangan yang sudah tergantikan.")];
     OF_IMPORT: [header("Rakit-Import", IMPORT_ID, "5f0c2a9e41d7b368", "Pengenal impor, agar dapat dibatalkan.")];
+    RESEND: [header("Rakit-Resend", Values::Text, "true", "Kiriman ulang sesudah pemulihan.")];
     FORM_FILTER: [
         query("state", Values::OneOf(|| [&["absent"][..], &TallyState::ALL.map(TallyState::name)].concat()),
             "held", "Hanya formulir dalam keadaan ini."),
@@ -179,6 +180,13 @@ groups! {
     FORCE: [query("force", Values::Text, "rakit", "Nama klaster, untuk memaksa walau pemilik suara kurang.")];
     AT_INDEX: [query("index", Values::Number, "1", "Indeks log yang diingat. Bawaan: keadaan terbaru.")];
     STALE: [query("stale", Values::OneOf(|| vec!["allow"]), "allow", "Terima keadaan tanpa kepastian pemimpin.")];
+    LOG_AFTER: [query("after", Values::Number, "0", "Indeks entri terakhir yang sudah dimiliki.").required()];
+    LOG_STORED: [
+        query("cluster", Values::Pattern("^[0-9a-f]{32}$"), "0197f0c1d2e37a4b8c5d6e7f80910a1b", "Id klaster.")
+            .required(),
+        query("epoch", Values::Number, "1", "Epoch log itu.").required(),
+        query("time_ms", Values::Number, "0", "Waktu log entri terakhir yang disimpan.").required(),
+    ];
     RANGE: [header("Range", Values::Text, "bytes=0-", "Satu rentang bita.").required()];
     SECONDS: [query("seconds", Values::Range(1, PROFILE_S_MAX), "10", "Lama pengukuran.")];
 }

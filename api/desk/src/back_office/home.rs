@@ -5,6 +5,7 @@
 use api_contract::dto::catalog::BallotChoice;
 use api_contract::dto::forms::Forms;
 use api_contract::dto::results::{Progress, ResultsPage};
+use api_contract::dto::status::{Resent, Status};
 use api_contract::dto::text::grouped;
 use axum::response::Response;
 use tally::region::Level;
@@ -118,12 +119,24 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         waiting.blocks.push(Block::link("/meja/sahkan", "Cari formulir untuk disahkan"));
     }
     let mut sections = vec![waiting, Section::new("Kemajuan", blocks)];
+    let status = visitor.client.read::<Status>("/api/v1/status?consistency=local").await?;
+    sections.extend(status.value.resent.map(resent_section));
     if visitor.is(&["officer"]) {
         let text = Block::text("Mengisi dan mengoreksi formulir dilakukan di aplikasi entri.");
         let links = Block::link("/entri/", "Buka aplikasi entri");
         sections.insert(0, Section::new("", vec![text, links]));
     }
     Ok(Frame::signed_in("Ringkasan", &visitor).read_at(node, index).page(sections))
+}
+
+fn resent_section(Resent { forms, corrections, photos }: Resent) -> Section {
+    let text = Block::text(
+        "Data server pernah dipulihkan. Saat aplikasi entri dibuka, HP petugas mengirim ulang kiriman yang hilang. \
+         Jumlah ini mencakup semua wilayah, sejak pemulihan terakhir.",
+    );
+    let counts = [("Formulir", forms), ("Koreksi", corrections), ("Foto", photos)];
+    let counts = Block::pairs(counts.map(|(label, count)| (label, grouped(count))));
+    Section::new("Dikirim ulang dari HP", vec![text, counts])
 }
 
 fn gateway_page(visitor: &Visitor) -> Response {

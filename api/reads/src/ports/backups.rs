@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use tally::epoch::EpochRecord;
+use tally::ids::{AttachmentId, LogTime};
 
 use super::errors::OperationError;
 
@@ -15,6 +16,14 @@ pub struct OfferedBackup {
     /// Age of the backup's state in milliseconds, counted from when this node asked the leader to confirm that the
     /// state is current. `None` if no leader confirmed it.
     pub confirmed_age_ms: Option<u64>,
+}
+
+/// A follower's report that its backup has the log up to a time.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct FollowerReport {
+    pub cluster: [u8; 16],
+    pub epoch: u64,
+    pub log_time: LogTime,
 }
 
 /// Serves backups on the ops listener.
@@ -35,6 +44,18 @@ pub trait Backups: Send + Sync + 'static {
         offset: u64,
         length: usize,
     ) -> BoxFuture<'_, Result<Option<(Bytes, u64)>, OperationError>>;
+    /// The next applied log entries after the index `after`, as the store encoded them. Does not wait for new ones.
+    fn log(&self, after: u64) -> BoxFuture<'_, Result<Bytes, OperationError>>;
+    /// Records how far a continuous backup has come. After `None`, the node expects no follower. Fails for a report
+    /// about another cluster or epoch.
+    fn note_follower(&self, report: Option<FollowerReport>) -> BoxFuture<'_, Result<(), OperationError>>;
+    /// The next attachments on this node's disk, in order. Empty at the end.
+    fn attachment_ids(
+        &self,
+        after: Option<AttachmentId>,
+    ) -> BoxFuture<'_, Result<Vec<AttachmentId>, OperationError>>;
+    /// An attachment's file with its metadata. `None` if no reachable node stores it. Waits for the backup rate limit.
+    fn attachment_file(&self, id: AttachmentId) -> BoxFuture<'_, Result<Option<Bytes>, OperationError>>;
     /// Returns each epoch's number, with the `EpochRecord` that describes how the epoch began. The first epoch is left
     /// out.
     fn epochs(&self) -> Result<Vec<(u64, EpochRecord)>, OperationError>;

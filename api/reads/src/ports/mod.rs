@@ -26,7 +26,7 @@ pub use attachments::{
     AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, Attachments, Content, Finding,
     Scanner, ScannerError, Scratch, ScratchFile,
 };
-pub use backups::{Backups, OfferedBackup};
+pub use backups::{Backups, FollowerReport, OfferedBackup};
 pub use diagnostics::Diagnostics;
 pub use errors::{OperationError, ReadError, SubmitError};
 pub use freshness::{ConfirmationTime, Freshness};
@@ -135,6 +135,8 @@ pub trait Operations: Send + Sync + 'static {
     fn replace_member(&self, old: NodeId, new: NodeId) -> BoxFuture<'_, Result<(), OperationError>>;
     /// Changes a member's addresses.
     fn move_member(&self, member: MemberBody) -> BoxFuture<'_, Result<(), OperationError>>;
+    /// Changes the sites of members, or the sites that should lead.
+    fn set_sites(&self, change: tally::sites::SitesChange) -> BoxFuture<'_, Result<(), OperationError>>;
     /// Raises the feature level by one, to `level`. Returns the active level.
     fn raise_level(&self, level: u32) -> BoxFuture<'_, Result<u32, OperationError>>;
     /// Replaces this voter's key for the transparency log.

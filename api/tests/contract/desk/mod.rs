@@ -5,6 +5,7 @@ mod browser;
 mod complaints;
 mod offers;
 mod people;
+mod resends;
 mod sms;
 mod work;
 

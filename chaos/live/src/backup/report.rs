@@ -1,6 +1,7 @@
 //! The results of a `backup` run.
 
 use std::fmt;
+use std::time::Duration;
 
 #[derive(Clone, Debug, Default)]
 pub struct Report {
@@ -15,6 +16,22 @@ pub struct Report {
     pub(super) kept_through: u64,
     pub(super) kept: u64,
     pub(super) lost: u64,
+    pub(super) total_loss: Option<TotalLoss>,
+}
+
+/// The figures of a restore from the continuous backup, after all nodes were destroyed.
+#[derive(Clone, Debug)]
+pub(super) struct TotalLoss {
+    /// Forms a second that were acknowledged.
+    pub(super) rate: u64,
+    /// Time from the acknowledgement of the first lost write to the destruction.
+    pub(super) lack: Duration,
+    pub(super) lost: u64,
+    pub(super) forms: u64,
+    /// Log entries that the restore applied to the full backup.
+    pub(super) entries: u64,
+    /// Time from the start of `rakit restore` until three new nodes had accepted a form.
+    pub(super) back_after: Duration,
 }
 
 impl fmt::Display for Report {
@@ -29,6 +46,19 @@ impl fmt::Display for Report {
             "two of three destroyed: kept through {}: {} writes there as acknowledged, {} lost, all of them announced",
             self.kept_through, self.kept, self.lost
         )?;
-        writeln!(formatter, "{} writes acknowledged", self.acknowledged)
+        writeln!(formatter, "{} writes acknowledged", self.acknowledged)?;
+        let Some(TotalLoss { rate, lack, lost, forms, entries, back_after }) = &self.total_loss else {
+            return Ok(());
+        };
+        writeln!(
+            formatter,
+            "all nodes destroyed at {rate} forms a second: the backup lacks the last {} ms, {lost} writes",
+            lack.as_millis()
+        )?;
+        writeln!(
+            formatter,
+            "from nothing to accepting forms: {} ms, for {forms} stored forms and {entries} log entries",
+            back_after.as_millis()
+        )
     }
 }

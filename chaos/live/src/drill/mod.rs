@@ -6,6 +6,7 @@
 mod phone;
 mod plan;
 mod runbooks;
+mod sites;
 mod users;
 
 use std::path::PathBuf;
@@ -25,6 +26,7 @@ use super::{RunError, harness, on_one_thread, violation};
 /// # Errors
 /// A violation of a guarantee, or a harness failure.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
+    let plan = &Plan { nodes: if plan.sites { sites::VOTERS } else { plan.nodes }, ..plan.clone() };
     on_one_thread(async {
         let parent = plan.common.parent_dir();
         let scanner = Clamd::start_in(&parent, &kit::clamd::eicar()).await.map_err(harness)?;
@@ -34,7 +36,9 @@ pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> Result<(),
             nodes: plan.nodes,
             level: plan.level,
             overrides: store.iter().flat_map(Seaweed::settings).chain([scanner.setting(), sms]).collect(),
-            guests: 1,
+            links: plan.sites,
+            // An edge, an upload node, and a replacement for each voter.
+            guests: if plan.sites { 2 + sites::VOTERS } else { 1 },
             stations: users::STATIONS,
             ..Blueprint::new(rakit, &plan.common)
         };
@@ -46,13 +50,14 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, store: Option<Seaweed>) -> Res
     if let Some(store) = store {
         stage.fleet.use_bucket(store).await?;
     }
-    let mut users = Users::prepare(stage, Runbook::ALL.len()).await?;
+    let runbooks = if plan.sites { Runbook::AT_SITES } else { Runbook::IN_ONE_ROOM };
+    let mut users = Users::prepare(stage, runbooks.len()).await?;
     if plan.level >= tally::amendment::DISQUALIFICATION_LEVEL {
         users.decide(&stage.fleet).await?;
     }
     (stage.say)("the rehearsal is over, and the contest is amended");
     let mut violations = users.send_forms(stage).await?;
-    for runbook in Runbook::ALL {
+    for runbook in runbooks {
         runbook.follow(stage, &mut users, plan).await?;
         violations += users.send_forms(stage).await?;
         runbooks::fill_up(stage, &mut users, plan).await?;

@@ -21,6 +21,9 @@ pub struct Plan {
     /// Keep the photos in an object store
     #[arg(long)]
     pub bucket: bool,
+    /// Put five voters at three sites, 15 to 60 ms apart, and lose each site; then roll out and replace the authority
+    #[arg(long, conflicts_with_all = ["nodes", "level"])]
+    pub sites: bool,
     #[command(flatten)]
     pub common: CommonArguments,
 }

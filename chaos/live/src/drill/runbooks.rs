@@ -8,6 +8,7 @@ use kit::wait::{PATIENCE, poll};
 use serde_json::Value;
 
 use super::plan::Plan;
+use super::sites;
 use super::users::Users;
 use crate::backup::disaster;
 use crate::fleet::{Fleet, sign_in};
@@ -18,6 +19,7 @@ use crate::{RunError, checks, harness, log_checks, operator, require, scenario, 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Runbook {
     LostNode,
+    LostSite,
     Rollout,
     NewAuthority,
     LostMajority,
@@ -25,12 +27,14 @@ pub(super) enum Runbook {
 }
 
 impl Runbook {
-    pub(super) const ALL: [Self; 5] =
-        [Self::LostNode, Self::Rollout, Self::NewAuthority, Self::LostMajority, Self::Restore];
+    pub(super) const IN_ONE_ROOM: &[Self] =
+        &[Self::LostNode, Self::Rollout, Self::NewAuthority, Self::LostMajority, Self::Restore];
+    pub(super) const AT_SITES: &[Self] = &[Self::LostSite, Self::Rollout, Self::NewAuthority];
 
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::LostNode => "lost node",
+            Self::LostSite => "lost site",
             Self::Rollout => "rollout",
             Self::NewAuthority => "new authority",
             Self::LostMajority => "lost majority",
@@ -50,6 +54,7 @@ impl Runbook {
             Self::LostNode => {
                 loaded(stage, writes, async |stage| replace_leader(&mut stage.fleet).await).await
             }
+            Self::LostSite => Box::pin(sites::lose_each(stage, writes)).await,
             Self::Rollout => {
                 loaded(stage, writes, async |stage| {
                     scenario::roll_out_settings(&mut stage.fleet, stage.record).await
@@ -80,7 +85,7 @@ async fn loaded(
 }
 
 /// Repeats a command until it succeeds, like the shell's `until` loops in the runbooks.
-async fn until_done(fleet: &Fleet, args: &[&str]) -> Result<(), RunError> {
+pub(super) async fn until_done(fleet: &Fleet, args: &[&str]) -> Result<(), RunError> {
     let mut reason = String::new();
     let attempt = async || {
         let ended = fleet.run_command(args).await.ok()?;

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
 
 use api_contract::client::ClientSettings;
+use kit::links::Links;
 use kit::ports;
 
 use super::node::Node;
 use super::{Fleet, settings_of, setup};
 use crate::RunError;
 use crate::hosts::Hosts;
-use crate::links::Links;
 use crate::transport::HttpClient;
 use crate::visitor::Visitor;
 
@@ -30,17 +30,18 @@ impl Fleet {
         self.transport.trust(authorities_pem)
     }
 
-    /// Officer clients that share one session, each starting at a different node.
+    /// Officer clients that share one session, each starting at a different member.
     pub(crate) fn officer_clients(
         &self,
         officers: &HttpClient,
         count: u64,
         guests: usize,
     ) -> Vec<HttpClient> {
+        let members = self.members();
         let client = |number: u64| {
             let mut urls = self.officer_urls(guests);
-            let first = usize::try_from(number).ok().and_then(|number| number.checked_rem(self.nodes.len()));
-            urls.rotate_left(first.unwrap_or(0));
+            let first = usize::try_from(number).ok().and_then(|number| number.checked_rem(members.len()));
+            urls.rotate_left(first.map_or(0, |first| members[first]));
             let client = HttpClient::new(Arc::clone(&self.transport), settings_of(urls, 30_000, 7_000));
             client.set_token(officers.token());
             client

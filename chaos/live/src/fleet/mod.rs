@@ -20,6 +20,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use kit::command::{self, CommandOutput};
+use kit::links::{LinkProxy, Links};
 use kit::node::{ADMIN, PASSWORD};
 use kit::ports;
 use kit::seaweed::Seaweed;
@@ -30,7 +31,6 @@ use uuid::Uuid;
 use self::node::Node;
 use super::disk::PowerDisk;
 use super::hosts::Hosts;
-use super::links::Links;
 use super::operator;
 use super::transport::{HttpClient, HttpTransport};
 use super::{RunError, bugs, country, harness, violation};
@@ -83,8 +83,8 @@ impl Fleet {
         let authority = std::fs::read(folder.path().join("made/ca/ca.pem")).map_err(harness)?;
         let transport = Arc::new(HttpTransport::new(&authority)?);
         let (rakit, overrides) = (blueprint.rakit.clone(), blueprint.overrides.clone());
-        let links =
-            blueprint.links.then(|| Links::open(setup::proxies(base_port, blueprint.nodes))).transpose()?;
+        let proxies = (0..blueprint.nodes + blueprint.guests).map(|place| LinkProxy::of(base_port, place));
+        let links = blueprint.links.then(|| Links::open(proxies)).transpose().map_err(harness)?;
         let namespaces: Vec<String> =
             hosts.iter().flat_map(|hosts| (0..blueprint.nodes).map(|place| hosts.space(place))).collect();
         let mut fleet = Self {
@@ -109,9 +109,6 @@ impl Fleet {
             if let Some(library) = &preload {
                 bugs::preload(&mut node.spec, library);
             }
-            if blueprint.links {
-                node.spec.environment.push(setup::behind_its_proxy(base_port, place));
-            }
             if blueprint.ports == Ports::Held {
                 node.spec.sockets = setup::sockets(base_port, place)?;
             }
@@ -133,7 +130,9 @@ impl Fleet {
         let log = self.folder.path().join(format!("node-{place}.log"));
         // By default, a node whose data is missing waits for it to appear. Turn that off: the checkers expect the node
         // to exit at once.
-        let spec = kit::node::Node { log, environment: self.overrides.clone(), ..spec }.without_waiting();
+        let behind = self.links.as_ref().map(|_| LinkProxy::of(self.base_port, place).setting());
+        let environment = self.overrides.iter().cloned().chain(behind).collect();
+        let spec = kit::node::Node { log, environment, ..spec }.without_waiting();
         self.nodes.push_mut(Node::new(format!("{kind}-{place}"), spec, &self.transport))
     }
 

@@ -1,4 +1,4 @@
-//! Prepares a fleet's disks, listening sockets and proxy addresses before any node runs.
+//! Prepares a fleet's disks and listening sockets before any node runs.
 //!
 //! Invariant: all ports lie in one range that was free when probed. The range includes ports for nodes that join later.
 
@@ -10,7 +10,6 @@ use kit::ports;
 
 use crate::disk::PowerDisk;
 use crate::doctor::run;
-use crate::links::LinkProxy;
 use crate::{RunError, harness};
 
 /// Number of nodes that can join later (guests). Their ports are reserved in advance.
@@ -39,29 +38,6 @@ pub(super) fn sockets(
         Ok((name, Arc::new(listener)))
     };
     [("public", public), ("officer", officer), ("ops", ops)].into_iter().map(open).collect()
-}
-
-/// The address on which a node listens for peers when a proxy occupies its advertised address.
-fn behind(base_port: u16, place: usize) -> String {
-    /// Offset of the peer listener's port from the node's first port. The result is higher than any port that `rakit
-    /// init` assigns to the node.
-    const BEHIND: u16 = 5;
-    let [public, ..] = ports::of(base_port, place);
-    format!("127.0.0.1:{}", public + BEHIND)
-}
-
-/// Proxies for the initial nodes.
-pub(super) fn proxies(base_port: u16, nodes: usize) -> Vec<LinkProxy> {
-    let proxy = |node: usize| {
-        let [_, _, port, _] = ports::of(base_port, node);
-        LinkProxy { node, port, target: behind(base_port, node) }
-    };
-    (0..nodes).map(proxy).collect()
-}
-
-/// The setting that moves a node's peer listener behind its proxy.
-pub(super) fn behind_its_proxy(base_port: u16, place: usize) -> (String, String) {
-    ("RAKIT_LISTENERS_PEER_ADDRESS".to_owned(), behind(base_port, place))
 }
 
 /// Copies a node's `directory` onto `disk`. Returns the path of the copy.

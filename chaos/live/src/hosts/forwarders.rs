@@ -6,10 +6,9 @@ use std::fs::File;
 use std::net::Ipv4Addr;
 use std::os::fd::AsFd as _;
 
+use kit::proxy_thread::{ProxyThread, accept, listen};
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 use tokio::net::{TcpListener, TcpStream};
-
-use crate::proxy_thread::{ProxyThread, accept, listen};
 
 /// The running port forwarders. They stop on drop.
 pub(super) struct PortForwarders {

@@ -9,10 +9,10 @@ mod forwarders;
 use std::fs::File;
 use std::os::fd::AsFd as _;
 
+use kit::links::Pair;
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 use self::forwarders::{PortForwarders, enter};
-use super::links::Pair;
 use crate::doctor::run;
 
 /// IP address prefix of the simulated hosts. The clients' namespace (the hub) has the last address in this network.

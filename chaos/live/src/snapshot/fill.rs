@@ -7,7 +7,7 @@ use std::cell::Cell;
 use std::path::Path;
 use std::time::Duration;
 
-use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult};
+use api_contract::dto::batch::BatchItem;
 use chaos_checkers::rng::Rng;
 use futures_util::future::{try_join, try_join_all};
 use tokio::time::{Instant, sleep};
@@ -17,7 +17,7 @@ use super::plan::FILLED;
 use super::report::{Report, mebibytes, mebibytes_a_second};
 use crate::fleet::Fleet;
 use crate::transport::HttpClient;
-use crate::{RunError, country, harness, violation};
+use crate::{RunError, batches, country, harness};
 
 /// Concurrent batches.
 const FILLERS: u64 = 6;
@@ -29,10 +29,6 @@ const REASON_BYTES: usize = 1_900;
 const FORM_BYTES: u64 = 300 + REASON_BYTES as u64;
 /// Interval between progress lines.
 const SAY_EVERY: Duration = Duration::from_secs(20);
-/// Maximum number of attempts to send a form that a busy node defers. There is a pause between attempts.
-const ATTEMPTS_MAX: u32 = 100;
-const BUSY: u16 = 503;
-const BUSY_PAUSE: Duration = Duration::from_millis(500);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Writes until the leader's snapshot has the target size.
@@ -90,7 +86,7 @@ pub(super) async fn fill(
 }
 
 /// Size of the newest snapshot of a node, from its files.
-fn newest(data: &Path) -> Result<u64, RunError> {
+pub(super) fn newest(data: &Path) -> Result<u64, RunError> {
     let mut snapshots = Vec::new();
     for entry in std::fs::read_dir(data.join("snapshots")).map_err(harness)? {
         let entry = entry.map_err(harness)?;
@@ -128,31 +124,10 @@ async fn send(
             revision.set(revision.get() + 1);
         }
         let count = items.len() as u64;
-        batched(officers, items).await?;
+        batches::send_until_accepted(officers, items).await?;
         sent.set(sent.get() + count * FORM_BYTES);
     }
     Ok(())
-}
-
-/// Sends a batch until all its forms are accepted. A busy node can defer single forms, and only those are resent.
-async fn batched(officers: &HttpClient, mut items: Vec<BatchItem>) -> Result<(), RunError> {
-    for _ in 0..ATTEMPTS_MAX {
-        let answer = officers.batch(Uuid::new_v4(), &BatchBody { items: items.clone() }).await;
-        let answer = answer.map_err(|error| violation(format!("a batch was not taken: {error}")))?;
-        let refused = |result: &&BatchResult| result.status >= 300 && result.status != BUSY;
-        if let Some(refused) = answer.value.results.iter().find(refused) {
-            return Err(violation(format!("a form of a batch was refused: {refused:?}")));
-        }
-        let busy = |item: &BatchItem| {
-            answer.value.results.iter().any(|result| result.key == item.key && result.status == BUSY)
-        };
-        items.retain(busy);
-        if items.is_empty() {
-            return Ok(());
-        }
-        sleep(BUSY_PAUSE).await;
-    }
-    Err(violation("forms of a batch were deferred too often"))
 }
 
 fn item(number: u64, revision: u32, rng: &mut Rng) -> Result<BatchItem, RunError> {

@@ -11,12 +11,14 @@ mod transfer;
 
 use std::path::PathBuf;
 
+use kit::links::{Distance, LinkProxy, Links};
+
 use self::plan::FILLED;
 pub use self::plan::Plan;
 use self::proxy::Proxy;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
-use super::{RunError, country};
+use super::{RunError, country, harness};
 pub use report::Report;
 
 /// Snapshot size in bytes. Below this size, the run shortens the nodes' log retention. Otherwise the nodes keep the
@@ -29,6 +31,8 @@ const DEFAULT_RETENTION_FROM: u64 = 1024 * 1024 * 1024;
 /// Returns the first violation that a check found, or a harness failure.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
     let mut blueprint = Blueprint::new(rakit, &plan.common);
+    blueprint.founders.extend(plan.other.clone());
+    blueprint.level = plan.level;
     blueprint.stations = country::STATIONS + FILLED;
     if plan.bytes() < DEFAULT_RETENTION_FROM {
         // Shorten the log retention: even with little data, the log must be purged so that a new node needs the
@@ -42,8 +46,13 @@ pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, R
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {
     fill::fill(&stage.fleet, &stage.officers, plan.bytes(), report, stage.say).await?;
     transfer::prepare(&stage.fleet).await?;
-    // The proxy must live until the new node has been checked.
-    let proxy = Proxy::new(stage.fleet.spare_port(), stage.fleet.next_peer_address())?;
+    // The leader's snapshot was built again, and can be a little larger.
+    report.snapshot_bytes = fill::newest(&stage.fleet.data_of(stage.fleet.require_leader().await?)?)?;
+    // The proxies must live until the new node has been checked. The first delays the bytes, and the second counts them.
+    let port = stage.fleet.spare_port();
+    let delaying = LinkProxy { node: 0, port, target: format!("127.0.0.1:{}", port + 1) };
+    let _links = Links::uniform([delaying], Distance::of_ms(plan.round_trip_ms)).map_err(harness)?;
+    let proxy = Proxy::new(port + 1, stage.fleet.next_peer_address())?;
     stage
         .under_load(Load::Strict, 0, async |stage| transfer::play(stage, &proxy, plan, report).await)
         .await?;

@@ -1,5 +1,7 @@
 //! The parameters of a `snapshot` run.
 
+use std::path::PathBuf;
+
 use crate::CommonArguments;
 
 /// Number of extra stations that are preloaded with revisions. The run's writing clients do not use them.
@@ -17,6 +19,15 @@ pub struct Plan {
     /// Number of interruptions. They cycle through: kill the receiver, close its connections, kill the leader
     #[arg(long, value_name = "N", default_value_t = 2)]
     pub cuts: u32,
+    /// Round trip to the new node, in milliseconds
+    #[arg(long, value_name = "MS", default_value_t = 0, value_parser = clap::value_parser!(u64).range(..=1_000))]
+    pub round_trip_ms: u64,
+    /// Another release for the senders; the new node runs the program under test
+    #[arg(long, value_name = "FILE")]
+    pub other: Option<PathBuf>,
+    /// Feature level; for an older release, give a level that it supports
+    #[arg(long, value_name = "N", default_value_t = tally::LEVEL_NEWEST)]
+    pub level: u32,
     #[command(flatten)]
     pub common: CommonArguments,
     /// Report slow writes and leader changes, but do not fail

@@ -7,12 +7,12 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use kit::proxy_thread::{ProxyThread, accept, listen};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::proxy_thread::{ProxyThread, accept, listen};
 use crate::{RunError, harness};
 
 const BUFFER_BYTES: usize = 64 * 1024;

@@ -111,8 +111,8 @@ pub(crate) fn encode_response(result: &AppendResult<TypeConfig>, stamp: u64) -> 
                 writer.u8(0);
                 matching.write(writer);
             }
-            // The frame has no field for openraft's conflict hint, so the leader must search for the last entry that
-            // both logs share.
+            // The frame has no field for openraft's conflict hint, so the leader takes it from the peer's vote, or
+            // searches for the last entry that both logs share.
             Err(AppendError::Conflict { log_id, hint: _ }) => {
                 writer.u8(1);
                 Some(*log_id).write(writer);

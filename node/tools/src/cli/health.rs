@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use tally::ids::NodeId;
 
 use super::level;
-use crate::rollout::{Answers, NodePoller, messages};
+use crate::rollout::{Answers, NodePoller, SiteReport, messages};
 
 /// Exits 3 on any fault, 4 when no node answers.
 pub fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
@@ -84,7 +84,7 @@ impl<'a> Health<'a> {
             let reasons = self.reasons(member, Language::English);
             json!({
                 "id": member.id, "address": member.peer_address, "asked": self.is_asked(member),
-                "healthy": reasons.is_empty(), "reasons": reasons,
+                "healthy": reasons.is_empty(), "reasons": reasons, "site": member.site,
             })
         };
         let cluster = self.answers.newest().filter(|cluster| conditions::has_majority(cluster));
@@ -95,12 +95,14 @@ impl<'a> Health<'a> {
             "advice": self.advice(),
             "conditions": self.conditions.iter().map(messages::json).collect::<Vec<_>>(),
             "level_available": level::available(self.answers),
+            "sites": SiteReport::of(self.answers).json(),
         })
     }
 
     pub(super) fn text(&self) -> String {
         let mut lines: Vec<String> =
             self.answers.members().into_iter().map(|(member, _)| self.line(member)).collect();
+        lines.extend(SiteReport::of(self.answers).lines(&self.conditions));
         for advice in self.advice() {
             if !lines.iter().any(|line| line.contains(&advice)) {
                 lines.push(advice);
@@ -111,7 +113,11 @@ impl<'a> Health<'a> {
     }
 
     fn line(&self, member: &Member) -> String {
-        let (id, address) = (member.id, &member.peer_address);
+        let id = member.id;
+        let address = match &member.site {
+            Some(site) => format!("{site}, {}", member.peer_address),
+            None => member.peer_address.clone(),
+        };
         let reasons = self.reasons(member, language()).join("; ");
         match (reasons.is_empty(), self.is_asked(member)) {
             (true, true) => text!("simpul {id} ({address}) sehat", "node {id} ({address}) is healthy"),

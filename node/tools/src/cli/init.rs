@@ -14,8 +14,9 @@ use node_setup::context::{ContextAccount, make_default};
 use node_setup::failure::Failure;
 use node_setup::founding::{Founding, FoundingMember};
 use node_setup::tls::{self, NodeTls};
-use node_setup::{file_system, settings, text};
+use node_setup::{file_system, settings, sites, text};
 use serde_json::json;
+use tally::sites::SITES_LEVEL;
 
 use crate::data;
 
@@ -42,6 +43,10 @@ pub struct Arguments {
     /// | Alamat simpul, berulang sesuai urutan; satu alamat berarti semua di mesin itu
     #[arg(long, value_name = "NAME|IP", default_value = "127.0.0.1", conflicts_with = "config")]
     host: Vec<String>,
+    /// Site (data centre) of a node, repeated in node order; a single name puts all nodes there
+    /// | Lokasi (pusat data) simpul, berulang sesuai urutan; satu nama berarti semua di sana
+    #[arg(long, value_name = "NAME", value_parser = sites::parse_name)]
+    site: Vec<String>,
     /// First port: node i takes P+10i (public), +1 (officer), +2 (peer), +3 (ops)
     /// | Porta pertama: simpul i memakai P+10i (publik), +1 (petugas), +2 (antarsimpul), +3 (operator)
     #[arg(long, value_name = "P", default_value_t = 8080, conflicts_with = "config")]
@@ -70,6 +75,12 @@ pub struct Arguments {
 }
 
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
+    if !arguments.site.is_empty() && arguments.level < SITES_LEVEL {
+        return Err(Failure::usage(text!(
+            "--site perlu tingkat fitur {SITES_LEVEL}; pakai `rakit node site` setelah tingkatnya naik",
+            "--site needs feature level {SITES_LEVEL}; use `rakit node site` once the level is raised"
+        )));
+    }
     let password = password::read(arguments.admin_password_file.as_deref(), None)?;
     if let Some(config) = &arguments.config {
         return single(arguments, config, &password, output);
@@ -84,7 +95,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         model: None,
         names_from_zero: arguments.names_from_zero,
     };
-    let made = blueprint.make(&arguments.admin, &password, arguments.level, data::create)?;
+    let made = blueprint.make(&arguments.admin, &password, arguments.level, &arguments.site, data::create)?;
     // Record the password file only if it is a regular file, because a pipe cannot be read again.
     let password_file =
         arguments.admin_password_file.as_ref().filter(|file| file.is_file() && !file.starts_with("/dev"));
@@ -137,9 +148,11 @@ fn single(arguments: &Arguments, config: &Path, password: &str, output: &Output)
     settings.listeners.officer_of(certificates.name.edge)?;
     let administrator = administrator(&arguments.admin, password)?;
     let name = tls::authority_name(&settings.tls.ca)?;
+    let site_names = sites::for_each_node(&arguments.site, 1)?;
     let incarnation = data::create(&settings.node.data, certificates.name)?;
     let id = certificates.name.node.0;
     let members = vec![FoundingMember::of(id, &incarnation, &settings.listeners)];
+    sites::save(&settings.node.data, [id].into_iter().zip(site_names).collect())?;
     Founding { name, members, administrator, level: arguments.level }.save(&settings.node.data)?;
     let shown = config.display();
     output.answer(&json!({"nodes": [{"id": id, "settings": config}]}), || {

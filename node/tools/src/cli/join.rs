@@ -22,7 +22,7 @@ use node_setup::invitation::InvitationFile;
 use node_setup::joining::{FORMAT, Progress, Receipt};
 use node_setup::settings::{self, Settings};
 use node_setup::tls::identity::{NodeName, cluster_from_hex};
-use node_setup::{file_system, text};
+use node_setup::{file_system, sites, text};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use store::StoreError;
@@ -52,6 +52,10 @@ pub struct Arguments {
     /// | Nama host atau alamat IP tempat simpul dijangkau; boleh berulang
     #[arg(long, value_name = "NAME|IP", required = true)]
     host: Vec<String>,
+    /// Site (data centre) of the node
+    /// | Lokasi (pusat data) simpul
+    #[arg(long, value_name = "NAME", value_parser = sites::parse_name)]
+    site: Option<String>,
     /// Move existing data and certificates aside and join as a new node
     /// | Menyisihkan data dan sertifikat yang ada dan kembali sebagai simpul baru
     #[arg(long)]
@@ -102,7 +106,7 @@ fn join(
     let resumed = earlier.is_some();
     let mut progress = match earlier {
         Some(earlier) if earlier.answer.is_some() => earlier,
-        earlier => prepare(earlier, invitation_sha256, &arguments.host, settings)?,
+        earlier => prepare(earlier, invitation_sha256, arguments, settings)?,
     };
     let (client, mut moved_paths) = (client(invitation)?, Vec::new());
     let answer = if let Some(answer) = &progress.answer {
@@ -174,9 +178,10 @@ fn occupied(paths: [&PathBuf; 2], replaces: bool) -> Result<Vec<&PathBuf>, Failu
 fn prepare(
     earlier: Option<Progress>,
     invitation_sha256: String,
-    hosts: &[String],
+    arguments: &Arguments,
     settings: &Settings,
 ) -> Result<Progress, Failure> {
+    let hosts = arguments.host.as_slice();
     Authority::check_hosts(hosts)?;
     let (keys, incarnation) = if let Some(earlier) = earlier {
         (earlier.keys, earlier.request.incarnation)
@@ -193,6 +198,7 @@ fn prepare(
         peer_address: settings.listeners.peer.advertised.clone(),
         officer_url: settings.listeners.officer_url(),
         public_url: settings.listeners.public.url.clone(),
+        site: arguments.site.clone(),
     };
     Ok(Progress { format: FORMAT, invitation_sha256, keys, request, answer: None })
 }

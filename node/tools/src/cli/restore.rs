@@ -1,4 +1,4 @@
-//! `rakit restore`: creates the data for a new cluster's nodes from a backup.
+//! `rakit restore`: creates the data for a new cluster's nodes from a backup and its log.
 //!
 //! Invariant: nothing is created before every byte and row of the backup is verified. The new cluster has its own
 //! identifier, authority and epoch, so no node of the old cluster can join it.
@@ -11,14 +11,15 @@ use node_client::output::Output;
 use node_setup::blueprint::{Blueprint, PlannedNode};
 use node_setup::context::ContextAccount;
 use node_setup::failure::Failure;
-use node_setup::{settings, text};
+use node_setup::messages::print_error;
+use node_setup::{settings, sites, text};
 use serde_json::json;
 use store::restore::{EpochPlan, NODE_LEAP};
 use store::{Identity, RocksDisk};
 use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::ids::{NodeId, hex};
 
-use super::backup::{BackupCheck, Place, attachments, check};
+use super::backup::{CheckedState, Place, PointArguments, attachments};
 use super::init::finding_hint;
 use crate::data;
 
@@ -28,10 +29,8 @@ pub struct Arguments {
     /// | Direktori cadangan, atau alamat S3
     #[arg(value_name = "DIR")]
     dir: PathBuf,
-    /// Name of the backup; default: the newest
-    /// | Nama cadangan; tanpa ini yang terbaru
-    #[arg(long, value_name = "ID")]
-    id: Option<String>,
+    #[command(flatten)]
+    point: PointArguments,
     /// Directory for the whole cluster: the authority and one directory per node
     /// | Direktori untuk seluruh klaster: otoritas dan satu direktori per simpul
     #[arg(long, value_name = "DIR")]
@@ -48,6 +47,10 @@ pub struct Arguments {
     /// | Alamat simpul, berulang sesuai urutan; satu alamat berarti semua di mesin itu
     #[arg(long, value_name = "NAME|IP", default_value = "127.0.0.1")]
     host: Vec<String>,
+    /// Site of a node, repeated in node order; default: that of the old node at the same address
+    /// | Lokasi simpul, berulang sesuai urutan; bawaan: lokasi simpul lama di alamat yang sama
+    #[arg(long, value_name = "NAME", value_parser = sites::parse_name)]
+    site: Vec<String>,
     /// First port: node i takes P+10i (public), +1 (officer), +2 (peer), +3 (ops)
     /// | Porta pertama: simpul i memakai P+10i (publik), +1 (petugas), +2 (antarsimpul), +3 (operator)
     #[arg(long, value_name = "P", default_value_t = 8080)]
@@ -76,9 +79,10 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
 
 fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     store::check_empty(&arguments.cluster_dir).map_err(|error| data::refused(&error))?;
+    let site_names = sites::for_each_node(&arguments.site, arguments.nodes)?;
     let model = arguments.settings.as_deref().map(old_settings).transpose()?;
-    let checked = check(place, arguments.id.as_deref())?;
-    let manifest = checked.verified.manifest.clone();
+    let checked = CheckedState::find(place, &arguments.point, print_error)?;
+    let manifest = checked.base.verified.manifest.clone();
     let name = arguments.name.clone().unwrap_or_else(|| manifest.name.clone());
     let blueprint = Blueprint {
         directory: arguments.cluster_dir.clone(),
@@ -89,12 +93,21 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
         model,
         names_from_zero: arguments.names_from_zero,
     };
-    let first = checked.verified.ledger.next_node.0.saturating_add(NODE_LEAP);
+    // Later epochs among the backups have used their numbers, even if the restore returns to an earlier one.
+    let epoch = checked.newest_epoch.saturating_add(1);
+    let leap = NODE_LEAP.saturating_mul(epoch - manifest.meta.epoch);
+    let first = checked.ledger().next_node.0.saturating_add(leap);
     let planned = blueprint.plan(first)?;
-    let epoch = manifest.meta.epoch.saturating_add(1);
     let identities = planned.iter().map(|node| data::identity(node.name, epoch));
     let identities = identities.collect::<Result<Vec<_>, _>>()?;
     let sums = make(&checked, &name, &planned, &identities, arguments.end_sessions)?;
+    if !site_names.is_empty() && checked.ledger().level < tally::sites::SITES_LEVEL {
+        output.note(&text!(
+            "lokasi baru berlaku setelah `rakit level raise --all`",
+            "the sites take effect after `rakit level raise --all`"
+        ));
+    }
+    save_sites(&planned, site_names, checked.membership())?;
     // Copy the attachments to the first node only. The other nodes fetch them from there.
     let copy_to =
         |node: &PlannedNode| attachments::for_all(place, |dir| attachments::copy(dir, &node.data, output));
@@ -115,10 +128,15 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
     let value = json!({
         "nodes": made, "cluster": cluster, "name": name, "epoch": epoch, "backup": manifest.id,
         "forms": sums.forms, "content_hash": content_hash, "context": context, "photos": photos,
-        "photos_lost": attachments_lost,
+        "photos_lost": attachments_lost, "index": checked.last().index, "entries": checked.entries(),
+        "log_time": api_contract::dto::text::time(checked.ledger().log_time),
+        "state_hash": hex(&checked.sums().state.to_be_bytes()), "dropped_through": checked.dropped_through,
+        "rehearsal": checked.ledger().master_data.rehearsal.is_some(),
     });
     output.answer(&value, || {
-        let mut lines = lost_attachments_line(attachments_lost) + &sessions_line(arguments.end_sessions);
+        let mut lines = point_lines(&checked)
+            + &lost_attachments_line(attachments_lost)
+            + &sessions_line(arguments.end_sessions);
         lines += &settings_line(blueprint.model.as_ref());
         lines += &text!(
             "klaster baru {cluster}, epoch {epoch}; sekarang jalankan:",
@@ -131,6 +149,54 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
         lines + &finding_hint(&context, false, &tunnels)
     });
     Ok(())
+}
+
+/// Stores the new nodes' sites on the first node. Without `names`, a node takes the site of the member that had its
+/// peer address in `old_membership`.
+fn save_sites(
+    planned: &[PlannedNode],
+    names: Vec<String>,
+    old_membership: Option<&bytes::Bytes>,
+) -> Result<(), Failure> {
+    let Some(first) = planned.first() else { return Ok(()) };
+    if !names.is_empty() {
+        return sites::save(&first.data, planned.iter().map(|node| node.name.node.0).zip(names).collect());
+    }
+    let old_sites = store::restore::stored_sites(&RocksDisk::new(&first.data));
+    let old_sites = old_sites.map_err(|error| data::refused(&error))?;
+    let old =
+        old_membership.map(cluster::recovery::KnownMembers::read).transpose().map_err(Failure::failed)?;
+    let old = old.unwrap_or_default().members;
+    let inherited = planned.iter().filter_map(|node| {
+        let address = &node.settings.listeners.peer.advertised;
+        let predecessor = old.values().rfind(|member| member.peer_address == *address)?;
+        Some((node.name.node.0, old_sites.of(predecessor.id)?.to_owned()))
+    });
+    sites::save(&first.data, inherited.collect())
+}
+
+/// Lines that say which state was restored. Each ends with a newline.
+fn point_lines(checked: &CheckedState) -> String {
+    let (index, forms) = (checked.last().index, checked.sums().forms);
+    let time = api_contract::dto::text::time(checked.ledger().log_time);
+    let hash = hex(&checked.sums().state.to_be_bytes());
+    let mut lines = text!(
+        "keadaan pada indeks {index}, {time}: {forms} formulir, sidik keadaan {hash}\n",
+        "the state at index {index}, {time}: {forms} forms, state hash {hash}\n"
+    );
+    if let Some(last) = checked.dropped_through {
+        lines += &text!(
+            "entri sesudahnya, sampai indeks {last}, ada di cadangan tetapi tidak dipulihkan\n",
+            "the entries after it, up to index {last}, are in the backups but are not restored\n"
+        );
+    }
+    if checked.ledger().master_data.rehearsal.is_some() {
+        lines += &text!(
+            "pada titik ini latihan sedang berjalan; akhiri dengan `rakit rehearsal end` sebelum penghitungan\n",
+            "a rehearsal is running at this point; run `rakit rehearsal end` before the count\n"
+        );
+    }
+    lines
 }
 
 /// Parses an old node's settings file. Ignores this machine's environment variables and directories, because the new
@@ -198,7 +264,7 @@ pub(super) fn sessions_line(ended: bool) -> String {
 
 /// Creates the data directory of every node. All get the same rows and members, but each gets its own identity.
 fn make(
-    checked: &BackupCheck,
+    checked: &CheckedState,
     name: &str,
     planned: &[PlannedNode],
     identities: &[Identity],
@@ -209,20 +275,20 @@ fn make(
         nodes.clone().map(|(node, identity)| member(&node.settings, identity)).collect();
     let membership = cluster::recovery::first_membership(&members).map_err(Failure::failed)?;
     let highest = identities.iter().map(|identity| identity.node).max().unwrap_or_default();
-    let meta = &checked.verified.manifest.meta;
-    let last = meta.applied.unwrap_or_default();
+    let meta = &checked.base.verified.manifest.meta;
+    let last = checked.last();
     let record = EpochRecord {
         cause: EpochCause::Restored,
         at: SystemClock.now(),
         cluster: meta.cluster,
         epoch: meta.epoch,
-        node: NodeId(checked.verified.manifest.node),
+        node: NodeId(checked.base.verified.manifest.node),
         index: last.index,
         term: last.term,
         committed: last.index,
-        hash: meta.hash,
+        hash: checked.sums().state,
         given_up: Vec::new(),
-        omitted: Omissions::default(),
+        omitted: Omissions { skipped: Vec::new(), dropped_through: checked.dropped_through },
     };
     let mut sums = store::Sums::default();
     for (node, identity) in nodes {
@@ -235,7 +301,7 @@ fn make(
             end_sessions,
         };
         let disk = RocksDisk::new(&node.data);
-        let made = store::restore::restore(&disk, &checked.directory, &checked.verified, &succession);
+        let made = checked.restore(&disk, &succession);
         sums = made.map_err(|error| data::refused(&error))?.sums;
     }
     Ok(sums)

@@ -18,7 +18,7 @@ use tally::Levels;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::rollout::{
-    Addresses, IgnoredConditions, Lock, NodePoller, Remote, Restarter, StateFile, messages,
+    Addresses, IgnoredConditions, Lock, NodePoller, Remote, Restarter, SiteReport, StateFile, messages,
 };
 use crate::upgrade::{self, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 
@@ -107,12 +107,17 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         // Take the lock before reading anything: the process that holds it may still change the nodes and the state
         // file.
         let lock = if arguments.plan { None } else { Some(Lock::take(&file, patience, output).await?) };
-        let survey = poller.poll().await.survey();
+        let answers = poller.poll().await;
+        let survey = answers.survey();
         let Some(first) = survey.reports().next() else {
             return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));
         };
         let (rollout, addresses) = choose(arguments, &file, &first.cluster, survey.level())?;
         poller.remember(addresses);
+        let site_risk = SiteReport::of(&answers).restart_warning(&rollout.waiting(&survey));
+        if let Some(warning) = site_risk.filter(|_| rollout.restarts()) {
+            output.warn(&warning);
+        }
         let Some(lock) = lock else {
             show(&rollout, &survey, output);
             return Ok(());

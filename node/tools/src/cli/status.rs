@@ -20,7 +20,7 @@ use serde_json::{Value, json};
 use tally::ids::NodeId;
 use tally::units;
 
-use crate::rollout::{Answers, IgnoredConditions, NodePoller, messages};
+use crate::rollout::{Answers, IgnoredConditions, NodePoller, SiteReport, messages};
 use crate::upgrade::RolloutError;
 
 /// Interval between the two samples that give the commit rate.
@@ -131,6 +131,7 @@ impl Screen {
             json!({
                 "id": member.id,
                 "role": member.role,
+                "site": member.site,
                 "asked": !self.unasked.contains(&NodeId(member.id)),
                 "answers": own.is_some(),
                 "release": member.release,
@@ -154,6 +155,7 @@ impl Screen {
             "alarms": self.alarms().map(messages::json).collect::<Vec<_>>(),
             "conditions": self.conditions.iter().map(messages::json).collect::<Vec<_>>(),
             "rollout": self.rollout(),
+            "sites": SiteReport::of(&self.answers).json(),
         })
     }
 
@@ -168,11 +170,14 @@ impl Screen {
         )];
         let mut table = Table::new();
         table.load_preset(presets::UTF8_BORDERS_ONLY).set_content_arrangement(ContentArrangement::Dynamic);
-        table.set_header(header());
+        let sites = SiteReport::of(&self.answers);
+        table.set_header(sites.has_sites().then(|| text!("lokasi", "site")).into_iter().chain(header()));
         for line in self.answers.members() {
-            table.add_row(self.row(line));
+            let site = sites.has_sites().then(|| line.0.site.clone().unwrap_or_else(|| "-".to_owned()));
+            table.add_row(site.into_iter().chain(self.row(line)));
         }
         lines.push(table.to_string());
+        lines.extend(sites.lines(&self.conditions));
         let silent = self.answers.silent.iter().filter(|(known, ..)| known.is_none());
         lines.extend(silent.map(|(_, url, why)| format!("{url}: {why}")));
         if !self.unasked.is_empty() {

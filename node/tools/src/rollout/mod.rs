@@ -8,9 +8,11 @@ mod fleet;
 mod lock;
 pub mod messages;
 mod poller;
+mod sites;
 mod state;
 
 pub use fleet::{Remote, Restarter};
 pub use lock::Lock;
 pub use poller::{Answers, IgnoredConditions, NodeAddress, NodePoller};
+pub use sites::SiteReport;
 pub use state::{Addresses, StateFile};

@@ -25,7 +25,7 @@ use crate::upgrade::{self, Survey};
 
 /// A node that does not answer within this time is shown as silent.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
-/// Timeout for sending the rollout's progress to a node. The node uses it only for display.
+/// Timeout for sending the rollout's progress to a node. The next report replaces a lost one.
 const NOTE_MAX: Duration = Duration::from_millis(300);
 /// Timeout for a request that changes a node. The node may wait several seconds for a leader.
 const CHANGE_MAX: Duration = Duration::from_secs(15);
@@ -118,6 +118,7 @@ impl NodePoller {
             }
         }
         self.find_members_ahead(&mut answers).await;
+        answers.share_backup_lag();
         answers
     }
 
@@ -188,15 +189,34 @@ impl NodePoller {
         }
     }
 
-    /// Sends the rollout's progress to all nodes; `None` clears it. Nodes use it only for display. A node that is still
-    /// starting gets the next update instead.
+    /// Sends the rollout's progress to all nodes; `None` clears it. Nodes display it, and meanwhile move leadership to
+    /// no preferred site. A node that is still starting gets the next update instead.
     pub async fn note(&self, rollout: Option<&Rollout>) {
-        let reported = self.notified.iter().map(async |client| client.note_rollout(rollout).await);
+        // No later report repeats the end, so it gets more time.
+        let clients = if rollout.is_some() { &self.notified } else { &self.clients };
+        let reported = clients.iter().map(async |client| client.note_rollout(rollout).await);
         drop(futures_util::future::join_all(reported).await);
     }
 }
 
 impl Answers {
+    /// Gives all nodes the lowest backup lag that a current node knows. The others have only missed a report.
+    fn share_backup_lag(&mut self) {
+        let newest = self.newest().map_or(0, |status| status.index);
+        let is_current = |status: &&Cluster| {
+            status.leader.is_some()
+                && conditions::has_majority(status)
+                && newest - status.index <= conditions::LAG_ENTRIES_MAX
+        };
+        let current = self.nodes.values().filter(is_current);
+        let Some(lowest) = current.filter_map(|status| status.signals.as_ref()?.backup_lag_ms).min() else {
+            return;
+        };
+        for signals in self.nodes.values_mut().filter_map(|status| status.signals.as_mut()) {
+            signals.backup_lag_ms = Some(lowest);
+        }
+    }
+
     /// The responses as input for the rollout planner.
     pub fn survey(&self) -> Survey {
         let known = self.silent.iter().filter_map(|(node, _, why)| Some(((*node)?, why.clone())));
@@ -295,7 +315,8 @@ impl Answers {
             .collect()
     }
 
-    /// Lists each member with its response, if any. If a member did not respond, its details come from a peer.
+    /// Lists each member with its response, if any, grouped by site. If a member did not respond, its details come from
+    /// a peer.
     pub fn members(&self) -> Vec<(&Member, Option<&Cluster>)> {
         let known = self.newest().map(|reported| reported.nodes.as_slice()).unwrap_or_default();
         let mut members = Vec::new();
@@ -303,6 +324,7 @@ impl Answers {
             let answer = self.nodes.get(&NodeId(known.id));
             members.push((answer.and_then(Cluster::own).unwrap_or(known), answer));
         }
+        members.sort_by_key(|(member, _)| (member.site.is_none(), member.site.clone()));
         members
     }
 }

@@ -4,6 +4,7 @@ use tally::command::{
     AccountDefinition, Command, FormStep, Header, Item, NewCredential, Principal, Proof, Proposal,
     RegionDefinition, RequestIdentity, StationDefinition,
 };
+use tally::sites::SitesChange;
 
 use super::amendments::AmendmentV1;
 use super::audit::ObservationV1;
@@ -24,6 +25,7 @@ choice! {
         5 => Sms { account: u64, sessions_after: u64 },
         // Available from feature level 10 on.
         6 => Import { account: u64, session: [u8; 16], import: [u8; 8] },
+        7 => Resend { account: u64, session: [u8; 16] },
     }
 }
 
@@ -133,8 +135,13 @@ choice! {
         33 => SetStorage { storage: StorageV1, url: String },
         // Available from feature level 10 on.
         34 => SetBucketIdentity { before: Option<[u8; 16]>, after: [u8; 16] },
+        36 => SetSites(change: SitesChangeV1),
     }
     nested OnForm { contest: String, station: u64; step: FormStepV1 }
+}
+
+record! {
+    SitesChangeV1 for SitesChange { nodes: Vec<(u64, Option<String>)>, preferred: Option<Vec<String>> }
 }
 
 record! {

@@ -22,8 +22,8 @@ pub(super) use log::{LogNodeV1, LogStateV1, SignaturesV1};
 pub(super) use outcomes::{AnswersV1, RequestRecordV1};
 pub(super) use rows::{
     AccountV1, AggregateV1, ChangeV1, ContestV1, EarlierResultV1, EpochV1, EventV1, ImportMarkV1, LedgerV1,
-    NeighbourhoodV1, NodeReleaseV1, QueuedRequestV1, RegionV1, SeatPlanV1, SessionV1, SmsKeyV1, StationV1,
-    StorageChoiceV1, TallyV1,
+    NeighbourhoodV1, NodeReleaseV1, QueuedRequestV1, RegionV1, ResentCountsV1, SeatPlanV1, SessionV1,
+    SitesV1, SmsKeyV1, StationV1, StorageChoiceV1, TallyV1,
 };
 
 use tally::account::{Role, Scope};
@@ -262,6 +262,16 @@ impl<T, S: Stored<T>> Stored<Vec<T>> for Vec<S> {
 
     fn restore(self) -> Result<Vec<T>, CodecError> {
         self.into_iter().map(S::restore).collect()
+    }
+}
+
+impl<T, S: Stored<T>> Stored<(NodeId, T)> for (u64, S) {
+    fn of(value: &(NodeId, T)) -> Self {
+        (value.0.0, S::of(&value.1))
+    }
+
+    fn restore(self) -> Result<(NodeId, T), CodecError> {
+        Ok((NodeId(self.0), self.1.restore()?))
     }
 }
 

@@ -4,12 +4,13 @@ use tally::account::{Account, ActivationCode, CodeUse, SecondFactor, Session};
 use tally::aggregate::{Aggregate, Totals};
 use tally::contest::{Contest, ContestOption, Exemption};
 use tally::earlier::{Contestant, EarlierResult};
-use tally::epoch::EpochRecord;
+use tally::epoch::{EpochRecord, ResentCounts};
 use tally::neighbourhood::{NeighbourForm, Neighbourhood};
 use tally::options::Options;
 use tally::region::Region;
 use tally::row::{Change, Ledger, NodeRelease, QueuedRequest};
 use tally::seats::{ConstituencySeats, SeatPlan};
+use tally::sites::Sites;
 use tally::station::{Event, ImportMark, Reading, Readings, Station, Tally};
 use tally::storage::{Storage, StorageChoice};
 
@@ -249,6 +250,11 @@ record! {
 }
 
 record! {
+    /// Available from feature level 10 on.
+    ResentCountsV1 for ResentCounts { forms: u64, corrections: u64, photos: u64 }
+}
+
+record! {
     ContestantV1 for Contestant { name: String, votes: u32, number_now: Option<u32> }
 }
 
@@ -293,4 +299,9 @@ choice! {
 record! {
     /// Available from feature level 9 on.
     StorageChoiceV1 for StorageChoice { storage: StorageV1, url: String, index: u64 } without identity
+}
+
+record! {
+    /// Available from feature level 10 on.
+    SitesV1 for Sites { nodes: Vec<(u64, String)>, preferred: Vec<String> }
 }

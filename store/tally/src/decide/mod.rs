@@ -41,6 +41,7 @@ mod review;
 mod rights;
 mod set_password;
 mod set_second_factor;
+mod set_sites;
 mod set_sms_key;
 mod set_storage;
 mod sums;
@@ -50,6 +51,7 @@ mod undo;
 use crate::account::{Role, SMS_KEY_LEVEL, SMS_LEVEL};
 use crate::amendment::AMENDMENTS_LEVEL;
 use crate::command::{Command, Header, Item, Principal, log_time};
+use crate::epoch::RESEND_LEVEL;
 use crate::log::LOG_LEVEL;
 use crate::outcome::{Answer, Outcome, Refusal};
 use crate::row::Ledger;
@@ -131,7 +133,8 @@ fn draft_decision(
 pub fn refusal_at_level(level: u32, header: &Header, command: &Command) -> Option<Answer> {
     let is_unknown = level < level_required(command)
         || (level < SMS_LEVEL && needs_sms(header, command))
-        || (level < IMPORT_LEVEL && header.principal.import().is_some());
+        || (level < IMPORT_LEVEL && header.principal.import().is_some())
+        || (level < RESEND_LEVEL && header.principal.resends());
     is_unknown.then_some(Answer { outcome: Outcome::Refused(Refusal::LevelTooLow { level }), replay: false })
 }
 
@@ -167,6 +170,7 @@ const fn level_required(command: &Command) -> u32 {
         Command::SetSmsKey(_) => SMS_KEY_LEVEL,
         Command::SetStorage { .. } => crate::storage::BUCKET_LEVEL,
         Command::SetBucketIdentity { .. } => crate::storage::BUCKET_IDENTITY_LEVEL,
+        Command::SetSites(_) => crate::sites::SITES_LEVEL,
         Command::OnForm { step, .. } => form_step::level_required(step),
     }
 }
@@ -235,6 +239,7 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
         Command::SetBucketIdentity { before, after } => {
             set_storage::identify(case, &caller, draft, *before, *after)
         }
+        Command::SetSites(change) => set_sites::decide(case, &caller, draft, change),
         Command::Observe(seen) => observe::decide(&caller, draft, seen),
         Command::NoteStart { node, release } => note_start::decide(case, &caller, draft, *node, release),
         Command::Log(command) => log::decide(case, &caller, draft, command),

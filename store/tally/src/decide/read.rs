@@ -126,8 +126,10 @@ impl<'a> Rows<'a> {
         region(code: RegionCode) -> Region = Region, RowKey::Region(code);
         station(code: StationCode) -> Station = Station, RowKey::Station(code);
         contest(id: ContestId) -> Contest = Contest, RowKey::Contest(id);
+        resent(epoch: u64) -> crate::epoch::ResentCounts = Resent, RowKey::Resent(epoch);
         log() -> LogState = Log, RowKey::Log;
         storage() -> crate::storage::StorageChoice = Storage, RowKey::Storage;
+        sites() -> crate::sites::Sites = Sites, RowKey::Sites;
         signatures() -> Signatures = Signatures, RowKey::Signatures;
         change(index: u64, item: u16) -> Change = Change, RowKey::Change(index, item);
         seat_plan(election: ContestId) -> SeatPlan = SeatPlan, RowKey::SeatPlan(election);

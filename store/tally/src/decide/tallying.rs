@@ -10,6 +10,7 @@ use crate::account::Account;
 use crate::amendment::Obstacle;
 use crate::command::REASON_BYTES_MAX;
 use crate::contest::Contest;
+use crate::epoch::ResentCounts;
 use crate::flag::RuleSet;
 use crate::form::{Field, Form};
 use crate::ids::{AttachmentId, LogTime};
@@ -17,6 +18,7 @@ use crate::outcome::{FormProblem, Outcome, Refusal};
 use crate::region::Level;
 use crate::row::{Change, Row, RowKey};
 use crate::station::{CountKind, Event, EventKind, IMPORT_LEVEL, ImportMark, Station, Tally};
+use crate::units::to_u64;
 
 use super::draft::{Case, Draft};
 use super::error::{Contradiction, DecideError, Stop};
@@ -177,6 +179,9 @@ pub(super) fn write(
         level: remarks.level,
         import: remarks.undo.or(written),
     };
+    if case.header.principal.resends() && draft.ledger.master_data.rehearsal.is_none() {
+        count_resent(case, draft, &event)?;
+    }
     let is_counted = kind != EventKind::Withdrawal;
     draft.change_sums(SumsChange::replace(target, before, is_counted.then_some(&after), 1));
     let outcome = request::tallied(contest, station, &event);
@@ -197,6 +202,18 @@ pub(super) fn write(
         draft.put(RowKey::SetAside(contest, station), Row::SetAside(after));
     }
     Ok(outcome)
+}
+
+fn count_resent(case: &Case<'_>, draft: &mut Draft, event: &Event) -> Result<(), DecideError> {
+    let epoch = draft.ledger.epoch;
+    let before = case.rows.resent(epoch)?.copied().unwrap_or_default();
+    let counts = ResentCounts {
+        forms: before.forms + u64::from(event.kind == EventKind::Report),
+        corrections: before.corrections + u64::from(event.kind == EventKind::Correction),
+        photos: before.photos + to_u64(event.attachments.len()),
+    };
+    draft.put(RowKey::Resent(epoch), Row::Resent(counts));
+    Ok(())
 }
 
 /// Records a change of a form's status, and derives the form's new state. The form's numbers do not change.

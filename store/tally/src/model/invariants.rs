@@ -172,12 +172,14 @@ impl<'a, S: Source> Check<'a, S> {
             | (RowKey::Contest(_), Row::Contest(_))
             | (RowKey::Audit(..), Row::Audit(_))
             | (RowKey::Epoch(_), Row::Epoch(_))
+            | (RowKey::Resent(_), Row::Resent(_))
             | (RowKey::SeatPlan(_), Row::SeatPlan(_))
             | (RowKey::EarlierResult(..), Row::EarlierResult(_))
             | (RowKey::Amendment(..), Row::Amendment(_))
             | (RowKey::LogNode(..), Row::LogNode(_))
             | (RowKey::Signatures, Row::Signatures(_))
             | (RowKey::Storage, Row::Storage(_))
+            | (RowKey::Sites, Row::Sites(_))
             | (RowKey::Import(..), Row::Import(_))
             | (RowKey::Node(_), Row::Node(_)) => {}
             (RowKey::SetAside(contest, station), Row::SetAside(tally)) => {

@@ -21,7 +21,7 @@ use crate::audit::AuditRecord;
 use crate::complaint::{Complaint, Complaints};
 use crate::contest::Contest;
 use crate::election::Catalog;
-use crate::epoch::EpochRecord;
+use crate::epoch::{EpochRecord, ResentCounts};
 use crate::ids::{AccountId, AttachmentId, ContestId, NodeId, RequestKey, SessionId};
 use crate::log::{LogState, Signatures};
 use crate::region::{Region, RegionCode, StationCode};
@@ -158,6 +158,11 @@ pub trait StateQueries {
         })
     }
 
+    /// The writes that were resent during an epoch.
+    fn resent(&self, epoch: u64) -> Result<ResentCounts, Self::Error> {
+        Ok(of_kind!(self.row(&RowKey::Resent(epoch))?, Resent).unwrap_or_default())
+    }
+
     /// The current form of a station.
     fn tally(&self, contest: &ContestId, station: StationCode) -> Result<Option<Tally>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Tally(*contest, station))?, Tally))
@@ -217,6 +222,11 @@ pub trait StateQueries {
     /// Where attachments are stored.
     fn storage(&self) -> Result<crate::storage::StorageChoice, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Storage)?, Storage).unwrap_or_default())
+    }
+
+    /// The sites of the nodes; empty until an operator names them.
+    fn sites(&self) -> Result<crate::sites::Sites, Self::Error> {
+        Ok(of_kind!(self.row(&RowKey::Sites)?, Sites).unwrap_or_default())
     }
 
     /// The first event that referenced an attachment; `None` while no accepted form references it.

@@ -20,12 +20,14 @@ impl Alarm {
             Some(cause) => (format!("{message}: {}.", cause.text(language)), None),
             None => (format!("{message}."), condition.cause.clone()),
         };
-        let mut letters = text.chars();
-        let sentence: String =
-            letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect();
-        let parts = sentence.split('`').map(str::to_owned).collect();
+        let parts = capitalised(&text).split('`').map(str::to_owned).collect();
         Self { tone: condition.severity().into(), parts, quoted }
     }
+}
+
+pub(super) fn capitalised(text: &str) -> String {
+    let mut letters = text.chars();
+    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
 }
 
 /// All alarms, the most severe first. The outage of a node that a rollout is restarting is no alarm.

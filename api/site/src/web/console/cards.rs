@@ -10,6 +10,8 @@ use super::situation::{Situation, Tone};
 pub(super) const UNKNOWN: &str = "\u{2013}";
 
 pub(super) struct Card {
+    /// The heading of a site, on the first card of that site.
+    pub(super) site: Option<String>,
     pub(super) name: String,
     pub(super) is_here: bool,
     pub(super) is_leader: bool,
@@ -29,7 +31,29 @@ pub(super) struct Progress {
     pub(super) note: String,
 }
 
-pub(super) fn card(member: &Member, situation: &Situation) -> Card {
+/// The cards of all members, grouped by site.
+pub(super) fn cards(situation: &Situation) -> Vec<Card> {
+    let Situation { locale, cluster, .. } = situation;
+    let mut members: Vec<&Member> = cluster.nodes.iter().collect();
+    members.sort_by_key(|member| (member.site.is_none(), member.site.clone()));
+    let heading = |site: Option<&String>| match site {
+        Some(site) if cluster.preferred_sites.contains(site) => {
+            say!(locale, "Lokasi {site}, pilihan untuk pemimpin", "Site {site}, preferred to lead")
+        }
+        Some(site) => say!(locale, "Lokasi {site}", "Site {site}"),
+        None => say!(locale, "Tanpa lokasi", "No site"),
+    };
+    let mut cards = Vec::new();
+    let mut previous = None;
+    for member in members {
+        let site = member.site.as_ref();
+        cards.push(Card { site: (site != previous).then(|| heading(site)), ..card(member, situation) });
+        previous = site;
+    }
+    cards
+}
+
+fn card(member: &Member, situation: &Situation) -> Card {
     let Situation { locale, cluster, .. } = situation;
     let (tone, state) = state(member, situation);
     let is_leader = cluster.leader == Some(member.id) && member.reachable && has_majority(cluster);
@@ -42,7 +66,10 @@ pub(super) fn card(member: &Member, situation: &Situation) -> Card {
     };
     let behind = lag(member, cluster).map(|entries| locale.count(entries));
     let behind = behind.map(|count| say!(locale, "{count} entri", "{count} entries"));
+    let round_trip =
+        member.round_trip_us.map(|us| format!("{}{}{} ms", us / 1_000, locale.pick(",", "."), us / 100 % 10));
     Card {
+        site: None,
         name: locale.node(member.id),
         is_here: member.id == cluster.node,
         is_leader,
@@ -58,6 +85,10 @@ pub(super) fn card(member: &Member, situation: &Situation) -> Card {
             (locale.pick("Alamat", "Address"), member.peer_address.clone()),
             (locale.pick("Rilis", "Release"), member.release.clone().unwrap_or_else(|| UNKNOWN.to_owned())),
             (locale.pick("Tertinggal", "Lag"), behind.unwrap_or_else(|| UNKNOWN.to_owned())),
+            (
+                locale.pick("Waktu pulang pergi", "Round trip"),
+                round_trip.unwrap_or_else(|| UNKNOWN.to_owned()),
+            ),
             (locale.pick("Diska", "Disk"), disk.to_owned()),
         ],
         link: link(member, situation).filter(|_| member.id != cluster.node),

@@ -13,6 +13,7 @@ mod standing;
 mod timeline;
 
 use alarms::Alarm;
+use api_contract::conditions::Survival;
 use api_contract::dto::cluster::Cluster;
 use api_http::Counts;
 use api_reads::ports::{Freshness, NodeSummary};
@@ -57,6 +58,8 @@ struct Console {
     /// Whether a rollout is about to restart this node.
     is_planned: bool,
     verdict: (Tone, String),
+    /// The sentence that the count survives the loss of a site. If it does not, an alarm says so.
+    survival: Option<String>,
     alarms: Vec<Alarm>,
     cards: Vec<Card>,
     rollout: Option<Progress>,
@@ -90,8 +93,12 @@ pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
         time: locale.time(now, now),
         is_planned: memory.is_due(cluster.node, now),
         verdict: (tone, sentence),
+        survival: Some(Survival::of(cluster))
+            .filter(|survival| *survival == Survival::Survives)
+            .and_then(|survival| survival.summary(&cluster.nodes, &[cluster], locale.0))
+            .map(|text| alarms::capitalised(&text) + "."),
         alarms,
-        cards: cluster.nodes.iter().map(|member| cards::card(member, &situation)).collect(),
+        cards: cards::cards(&situation),
         rollout: cards::progress(&situation),
         charts: timeline::charts(&situation),
         events: timeline::events(&situation),

@@ -2,12 +2,14 @@
 
 import { LONGEST_MS, waitMs } from "./backoff.js";
 import { changed, onChange } from "./bus.js";
+import { digestOf } from "./canonical.js";
+import { unchecked } from "./copies.js";
 import { hurryPhotos, postponePhotos, sendPhotos, waitingPhotos } from "./photo-queue.js";
 import { named, uploaded } from "./photos.js";
 import { fetchProof, waitingProofs } from "./proofs.js";
-import { accept, queueOf, sealed, update } from "./queue.js";
-import { askRehearsal, rehearsal } from "./rehearsal.js";
-import { get, send } from "./server.js";
+import { accept, queueOf, receiptsOf, receiptsOfAccount, sealed, update } from "./queue.js";
+import { askRehearsal, origin, rehearsal } from "./rehearsal.js";
+import { get, load, send } from "./server.js";
 import { session, signedOut } from "./session.js";
 import { ownEntry, verdict } from "./verdict.js";
 
@@ -15,6 +17,8 @@ import { ownEntry, verdict } from "./verdict.js";
 const PHOTO_ROUNDS_MAX = 3;
 
 let timer = null;
+/** The next check of the receipts. It is due at once if the cluster's origin is not that of the last check. */
+const check = { origin: null, not_before: 0, asked_until: 0, failures: 0 };
 
 /** Runs `work` under a lock shared by all tabs. Skips it if another tab has the lock. */
 async function alone(lock, work) {
@@ -80,6 +84,27 @@ async function photosForgotten(item) {
 /** Whether a write has to upload its photos first. */
 const uploadsFirst = (item) => item.photos.length > 0 && !item.photos_follow;
 
+/**
+ * Holds a correction back unless its revision still names the form that the officer saw. After a restore, that number may
+ * belong to another form. Returns nothing if the correction may go.
+ */
+async function heldBack(item, token) {
+  if (!(await askRehearsal(token))) return later(item, 0, "silence");
+  const here = await origin();
+  if (!here || here.startsWith("1 ")) return undefined;
+  if ((await receiptsOf(item)).some((record) => !record.lost && unchecked(record, here))) return later(item, 0, "server");
+  const answer = await get(`/stations/${item.station}/${item.contest}`, token);
+  // The write itself gets the reason for a 404.
+  if (answer?.status === 404) return undefined;
+  if (!answer?.body?.history) return later(item, answer?.retryAfterMs ?? 0, "server");
+  const { revision, form, history } = answer.body;
+  // The base came from a receipt of this phone, or from a page like this one.
+  const isBase = [history.at(-1)?.digest, await digestOf(form)].includes(item.base_digest);
+  // At a higher revision, the server refuses the write or replays its answer.
+  const fits = revision > item.base_revision || (revision === item.base_revision && isBase);
+  return fits ? undefined : refused(item, { code: "stale-revision" });
+}
+
 /** Sends one write. Returns done, later or sign-in. */
 async function sendOne(item, token, rounds = 0) {
   let ready = item;
@@ -89,7 +114,7 @@ async function sendOne(item, token, rounds = 0) {
     if (result.end === "again") return later(item, result.retryAfterMs, result.problem?.code ?? "photos");
     if (result.end === "refused") return refused(item, { ...result.problem, photo: result.photo });
     // The photos' hashes are part of the content, so the key is computed again.
-    ready = await update(item, { ...(await sealed(item, result.names)), progress: null });
+    ready = await update(item, { ...(await sealed(item, result.names)), progress: null, photo_bytes: result.bytes });
     if (!ready) return "done";
   }
   ready = await update(ready, { state: "sent", why: null });
@@ -125,7 +150,11 @@ async function drainForms(forced, uploads) {
   const unsure = (await rehearsal()).since && !(await askRehearsal(now.token));
   for (const item of await waiting()) {
     if ((unsure && item.kind === "review") || item.state === "refused" || item.not_before > Date.now()) continue;
-    if ((await sendOne(item, now.token)) === "sign-in") {
+    if (item.kind === "report" && item.base_revision > 0 && (await heldBack(item, now.token))) continue;
+    const end = await sendOne(item, now.token);
+    // The status after a write shows whether its receipt is a rehearsal's.
+    if (end === "done") check.not_before = check.asked_until;
+    if (end === "sign-in") {
       await signedOut(now.token);
       return;
     }
@@ -139,8 +168,9 @@ async function drainPhotos(forced) {
   if ((await due()).length === 0) return;
   // Photos have no such mark either, and their form may belong to a rehearsal unknown to this phone.
   const answered = await askRehearsal(now.token);
+  const here = await origin();
   for (const record of await due()) {
-    const end = answered ? await sendPhotos(record, now.token) : await postponePhotos(record);
+    const end = answered && !unchecked(record, here) ? await sendPhotos(record, now.token) : await postponePhotos(record);
     if (end === "sign-in") return signedOut(now.token);
   }
 }
@@ -155,11 +185,40 @@ async function drainProofs(forced) {
   }
 }
 
+async function nextCheck() {
+  return (await origin()) === check.origin ? check : { not_before: 0 };
+}
+
+/** Asks for the cluster's epoch, and checks the receipts of earlier ones. Returns nothing if that is done, or else a delay. */
+async function checkReceipts(now) {
+  const answered = await askRehearsal(now.token);
+  check.origin = await origin();
+  if (!answered) return 0;
+  if (!(await receiptsOfAccount(now.username)).some((record) => unchecked(record, check.origin))) return undefined;
+  return (await load("resend")).resendLost(now);
+}
+
+async function drainReceipts(forced) {
+  const now = await session();
+  if (!now?.token || !(forced || navigator.onLine) || (await nextCheck()).not_before > Date.now()) return;
+  if ((await receiptsOfAccount(now.username)).length === 0) return;
+  // A write that is accepted meanwhile resets this, and so gets a check of its own.
+  check.not_before = Date.now() + LONGEST_MS;
+  const retryAfterMs = await checkReceipts(now).catch((error) => {
+    console.warn("receipts", error);
+    return 0;
+  });
+  check.failures = retryAfterMs === undefined ? 0 : check.failures + 1;
+  check.asked_until = retryAfterMs ? Date.now() + retryAfterMs : 0;
+  if (check.failures > 0) check.not_before = Date.now() + waitMs(check.failures, retryAfterMs);
+}
+
 const formLane = lane("rakit-entri-drain", (forced) => drainForms(forced, false));
 // An upload can take minutes, and other forms must not wait for it.
 const uploadLane = lane("rakit-entri-unggah", (forced) => drainForms(forced, true));
 const photoLane = lane("rakit-entri-foto", drainPhotos);
 const proofLane = lane("rakit-entri-bukti", drainProofs);
+const receiptLane = lane("rakit-entri-pulih", drainReceipts);
 
 /** Sets the timer for the next retry. If the database fails, the next event tries again. */
 async function plan() {
@@ -171,13 +230,15 @@ async function plan() {
 }
 
 async function setTimer() {
-  clearTimeout(timer);
   const now = await session();
   // Offline, no timer is needed: the `online` event starts the next attempt.
   if (!now?.token || !navigator.onLine) return;
   const waiting = (await queueOf(now.username)).filter((item) => item.state !== "refused");
   waiting.push(...(await waitingPhotos(now.username)).map((record) => record.photos));
   waiting.push(...(await waitingProofs(now.username)).map((record) => record.proof ?? { not_before: 0 }));
+  // An app in the foreground notices a restore by itself.
+  if (document.visibilityState === "visible" && (await receiptsOfAccount(now.username)).length > 0) waiting.push(await nextCheck());
+  clearTimeout(timer);
   if (waiting.length === 0) return;
   const next = Math.min(...waiting.map((item) => item.not_before)) - Date.now();
   timer = setTimeout(() => drain(), Math.min(Math.max(next, 1000), 5 * 60 * 1000));
@@ -186,11 +247,12 @@ async function setTimer() {
 /** Sends all that is due. With `forced`, it tries even if the browser reports no network. */
 export async function drain(forced = false) {
   await formLane(forced);
-  await Promise.all([uploadLane(forced), photoLane(forced), proofLane(forced)]);
+  await Promise.all([uploadLane(forced), photoLane(forced), proofLane(forced), receiptLane(forced)]);
 }
 
 /** Cancels the backoff and sends. A server's Retry-After still applies. */
 export async function hope(forced = false) {
+  check.not_before = check.asked_until - Date.now() > LONGEST_MS ? 0 : check.asked_until;
   try {
     const now = await session();
     for (const item of now ? await queueOf(now.username) : []) {

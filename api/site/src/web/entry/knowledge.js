@@ -1,5 +1,6 @@
 // A cache of the server's responses, for offline use.
 
+import { noteChanges } from "./copies.js";
 import { session, signedOut } from "./session.js";
 import { get } from "./server.js";
 import { read, write } from "./store.js";
@@ -33,6 +34,7 @@ async function asked(now, path) {
   const answered = { id: `${now.username}|${path}`, value: answer.body, at: Date.now() };
   // Use the response even if caching it fails.
   await write("answers", answered).catch((error) => console.warn("answer", error));
+  if (answer.body.history) await noteChanges(now.username, answer.body).catch((error) => console.warn("changes", error));
   return answered;
 }
 

@@ -14,10 +14,12 @@ use axum::routing::get;
 use bytes::Bytes;
 use http::{HeaderValue, header};
 
+use self::minify::{minified, minified_style, without_comment_lines};
 use super::embedded::{self, SCRIPT, Source, sources};
 use super::errors::not_found;
 use crate::page::{Kind, Page};
 
+mod minify;
 #[cfg(test)]
 mod tests;
 
@@ -39,6 +41,8 @@ const SOURCES: &[Source] = &sources! {
     "canonical.js": SCRIPT,
     "checks.js": SCRIPT,
     "clock.js": SCRIPT,
+    "conflict.js": SCRIPT,
+    "copies.js": SCRIPT,
     "dom.js": SCRIPT,
     "drafts.js": SCRIPT,
     "drain.js": SCRIPT,
@@ -51,12 +55,16 @@ const SOURCES: &[Source] = &sources! {
     "lean-qr.mjs": SCRIPT,
     "photo-queue.js": SCRIPT,
     "photos.js": SCRIPT,
+    "proof-check.js": SCRIPT,
     "proofs.js": SCRIPT,
     "qr.js": SCRIPT,
     "receipt.js": SCRIPT,
     "rehearsal.js": SCRIPT,
     "queue.js": SCRIPT,
     "repairs.js": SCRIPT,
+    "resend.js": SCRIPT,
+    "restore-notices.js": SCRIPT,
+    "scan.js": SCRIPT,
     "screen-form.js": SCRIPT,
     "screen-outcome.js": SCRIPT,
     "screen-readback.js": SCRIPT,
@@ -76,6 +84,11 @@ const SOURCES: &[Source] = &sources! {
     "icon-192.png": "image/png",
     "icon-512.png": "image/png",
 };
+
+/// The modules that load on demand: to scan a code, with the first SMS key, proof or conflict, and after a restore. The
+/// phone needs a network at each of these moments anyway.
+const LAZY: &[&str] =
+    &["scan.js", "sms.js", "verifier.js", "proof-check.js", "conflict.js", "resend.js", "restore-notices.js"];
 
 struct EntryBundle {
     version: String,
@@ -113,34 +126,18 @@ fn version() -> String {
     embedded::version(fixed.into_iter().chain(SOURCES.iter().map(|source| (source.name, source.bytes))))
 }
 
-/// The bytes to serve for a file. Comment lines, empty lines and indentation are removed from scripts, which saves a
-/// seventh of the download. The third-party library is served unchanged, so that it keeps its licence.
+/// The bytes to serve for a file. The third-party library is not minified, so that it keeps its licence.
 fn body(source: &Source) -> Bytes {
-    let is_own_script = source.media_type == SCRIPT && source.name != "lean-qr.mjs";
-    let script = str::from_utf8(source.bytes).ok().filter(|_| is_own_script);
-    script.map_or_else(|| Bytes::from_static(source.bytes), |text| without_comment_lines(text).into())
-}
-
-fn without_comment_lines(script: &str) -> String {
-    // Leave a script with a multi-line template literal unchanged: a line in the literal may look like a comment.
-    if script.lines().any(|line| !line.matches('`').count().is_multiple_of(2)) {
-        return script.to_owned();
+    match (str::from_utf8(source.bytes), source.name) {
+        (Ok(text), "style.css") => minified_style(text).into(),
+        (Ok(text), name) if source.media_type == SCRIPT && name != "lean-qr.mjs" => minified(text).into(),
+        _ => Bytes::from_static(source.bytes),
     }
-    let mut in_block = false;
-    let mut is_comment = |line: &str| {
-        let after_block = line.strip_prefix("/*").and_then(|rest| rest.split_once("*/"));
-        let is_block_line = in_block || line == "/**";
-        in_block = is_block_line && line != "*/";
-        is_block_line || line.starts_with("//") || after_block.is_some_and(|(_, code)| code.is_empty())
-    };
-    let code = script.lines().map(str::trim).filter(|line| !is_comment(line) && !line.is_empty());
-    code.flat_map(|line| [line, "\n"]).collect()
 }
 
-/// Whether this file is loaded on the first visit. The other files load later: home screen icons on installation,
-/// `sms.js` with the first SMS key, and `verifier.js` with the first proof (which needs the network anyway).
+/// Whether this file is loaded on the first visit. Home screen icons load on installation.
 fn loads_first(source: &Source) -> bool {
-    source.media_type != "image/png" && !["verifier.js", "sms.js"].contains(&source.name)
+    source.media_type != "image/png" && !LAZY.contains(&source.name)
 }
 
 /// `upload_origin` is not part of the version, so a change of it downloads only the page again.

@@ -1,4 +1,4 @@
-// Photos of the form: scaled down on the phone, kept until the server has attached them.
+// Photos of the form: scaled down on the phone, and uploaded.
 
 import { upload } from "./server.js";
 import { transact, write } from "./store.js";
@@ -66,7 +66,7 @@ export async function named(id, sha256) {
   });
 }
 
-/** Uploads the photos that the server lacks. Returns {names} in order, or the failure. Calls `progress([done, all])`. */
+/** Uploads the photos that the server lacks. Returns {names, bytes}, or the failure. Calls `progress([done, all])`. */
 export async function uploaded(ids, token, progress) {
   const photos = await photosOf(ids);
   const names = [];
@@ -82,5 +82,5 @@ export async function uploaded(ids, token, progress) {
     }
     names.push(photo.sha256);
   }
-  return { names: [...new Set(names)] };
+  return { names: [...new Set(names)], bytes: photos.reduce((sum, photo) => sum + photo.bytes.byteLength, 0) };
 }

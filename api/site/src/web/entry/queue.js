@@ -6,12 +6,13 @@
 
 import { changed } from "./bus.js";
 import { canonical, digestOf, keyOf } from "./canonical.js";
+import { trimCopies } from "./copies.js";
 import { reasonAsked, workId } from "./drafts.js";
-import { level, rehearsal, site } from "./rehearsal.js";
+import { level, origin, rehearsal, site } from "./rehearsal.js";
 import { read, readAll, transact } from "./store.js";
 
 /** From this feature level on, a form is sent before its photos and confirms this rule. */
-const PHOTOS_FOLLOW_LEVEL = 5;
+export const PHOTOS_FOLLOW_LEVEL = 5;
 export const PHOTOS_FOLLOW = "R31";
 
 const PATHS = {
@@ -19,7 +20,7 @@ const PATHS = {
   review: { method: "POST", path: (work) => `/api/v1/tallies/${work.contest}/${work.station}/reviews` },
 };
 
-function preconditionOf(revision) {
+export function preconditionOf(revision) {
   return revision === 0 ? { "If-None-Match": "*" } : { "If-Match": `"${revision}"` };
 }
 
@@ -46,7 +47,7 @@ async function itemOf(draft, form) {
     id: workId(draft), account, contest, station, kind, method, path: path(draft), attempt,
     precondition: preconditionOf(draft.base.revision), base_revision: draft.base.revision, photos: [...draft.photos], photos_follow: follow,
     content: { form, confirm: [...draft.confirm, ...(follow ? [PHOTOS_FOLLOW] : [])].sort(), reason, observed_at: draft.observed_at, ...mark },
-    digest: await digestOf(form), body: null, key: null, state: "saved", failures: 0, not_before: 0, problem: null, queued_at: Date.now(),
+    base_digest: draft.base.form && (await digestOf(draft.base.form)), digest: await digestOf(form), body: null, key: null, state: "saved", failures: 0, not_before: 0, problem: null, queued_at: Date.now(),
   };
   return item.photos.length === 0 || follow ? { ...item, ...(await sealed(item, [])) } : item;
 }
@@ -109,26 +110,28 @@ export async function update(item, change) {
   return after;
 }
 
-/** Replaces queue item and draft by the receipt, in one transaction. Photos that follow move to the receipt. */
+/** Replaces queue item and draft by the receipt, in one transaction. The photos and a copy of the write move to the receipt. */
 export async function accept(item, receipt, more) {
+  const { form, confirm, ...remarks } = item.content;
+  const photos = item.photos_follow ? { state: "waiting", revision: receipt.revision, failures: 0, not_before: 0 } : { state: "attached", bytes: item.photo_bytes };
   const record = {
     id: `${item.id}|${String(receipt.revision).padStart(6, "0")}|${item.key}`, work: item.id, account: item.account, contest: item.contest,
-    station: item.station, kind: item.kind, base_revision: item.base_revision, receipt, form: item.content.form, confirmed: item.content.confirm, host: location.host, site: await site(), kept_at: Date.now(), ...more,
-    photos: item.photos_follow ? { ids: item.photos, state: "waiting", revision: receipt.revision, failures: 0, not_before: 0 } : null,
+    station: item.station, kind: item.kind, base_revision: item.base_revision, receipt, form, confirmed: confirm, host: location.host, site: await site(), kept_at: Date.now(), ...more,
+    origin: await origin(), copy: { ...remarks, base_digest: item.base_digest }, photos: item.photos.length > 0 ? { ids: item.photos, ...photos } : null,
   };
-  await transact(["queue", "receipts", "drafts", "photos"], async ({ queue, receipts, drafts, photos }) => {
-    // New photos replace those that still wait for an older revision.
+  await transact(["queue", "receipts", "drafts", "photos"], async ({ queue, receipts, drafts, photos: stored }) => {
+    // New photos replace those of an older revision.
     for (const older of item.photos.length > 0 ? await receipts.all(`${item.id}|`) : []) {
-      if (!older.photos || older.photos.state === "attached") continue;
-      for (const id of older.photos.ids) if (!item.photos.includes(id)) await photos.remove(id);
+      if (!older.photos) continue;
+      for (const id of older.photos.ids) if (!item.photos.includes(id)) await stored.remove(id);
       await receipts.put({ ...older, photos: null });
     }
     await receipts.put(record);
     await queue.remove(item.id);
     await drafts.remove(item.id);
-    for (const photo of item.photos_follow ? [] : item.photos) await photos.remove(photo);
   });
   changed();
+  await trimCopies();
   return record;
 }
 

@@ -1,8 +1,9 @@
-// The cluster's status: its feature level, and whether a rehearsal runs.
+// The cluster's status: its epoch, its feature level, and whether a rehearsal runs.
 // Invariant: input from a rehearsal is not sent after its end.
 
 import { changed } from "./bus.js";
 import { get } from "./server.js";
+import { signedOut } from "./session.js";
 import { read, transact, write } from "./store.js";
 
 const WORK = ["drafts", "queue", "receipts", "photos"];
@@ -12,7 +13,17 @@ export async function rehearsal() {
   return (await read("meta", "rehearsal")) ?? { index: 0 };
 }
 
-/** The last known feature level. It only rises. */
+/** Names the history that a status belongs to: the epoch, then each identifier that the cluster has had, oldest first. */
+export function originOf({ epoch, earlier_clusters = [], cluster }) {
+  return [epoch, ...earlier_clusters, cluster].join(" ");
+}
+
+/** The origin of the last status. */
+export async function origin() {
+  return (await read("meta", "origin"))?.origin;
+}
+
+/** The last known feature level. Within an epoch it only rises. */
 export async function level() {
   return (await read("meta", "level"))?.level ?? 1;
 }
@@ -27,16 +38,24 @@ export async function demo() {
   return (await read("meta", "demo"))?.notice;
 }
 
-/** Deletes receipts and waiting photos from a past rehearsal, even one that this phone did not notice. */
-async function forgetReceipts(endedAt) {
-  const isPractice = (record) => Date.parse(record.receipt.at) < Date.parse(endedAt);
+/** Whether a receipt outlives a rehearsal of `here`. A restore can bring back a rehearsal that ended before the real count. */
+const outlives = (record, here) => record.origin && record.origin !== here && record.copy?.count_kind !== "rehearsal";
+
+/** Marks the receipts of a running rehearsal, and deletes those of a past one. The phone may not have noticed either. */
+async function sortReceipts(here, { rehearsal: since, rehearsal_ended_at: endedAt, index }) {
   const any = await transact(["receipts", "photos"], async ({ receipts, photos }) => {
-    const practice = (await receipts.all()).filter(isPractice);
-    for (const record of practice) {
-      for (const id of record.photos?.ids ?? []) await photos.remove(id);
-      await receipts.remove(record.id);
+    let removed = false;
+    for (const record of await receipts.all()) {
+      if (outlives(record, here)) continue;
+      if (Date.parse(record.receipt.at) < Date.parse(endedAt)) {
+        for (const id of record.photos?.ids ?? []) await photos.remove(id);
+        await receipts.remove(record.id);
+        removed = true;
+      } else if (since && record.receipt.index <= index && record.copy?.count_kind !== "rehearsal") {
+        await receipts.put({ ...record, copy: { count_kind: "rehearsal" } });
+      }
     }
-    return practice.length > 0;
+    return removed;
   });
   if (any) changed();
 }
@@ -45,11 +64,12 @@ async function forgetReceipts(endedAt) {
  * Deletes the work of a rehearsal. A form that was typed after `endedAt` may be real, although the phone called it practice.
  * It stays as a draft, for the officer to send again. Returns whether there is one.
  */
-async function forgetWork(stores, endedAt) {
+async function forgetWork(stores, here, endedAt) {
   const isLater = (draft) => draft.kind === "report" && Date.parse(draft.observed_at) >= Date.parse(endedAt);
   const kept = (await stores.drafts.all()).filter(isLater);
-  const photos = new Set(kept.flatMap((draft) => draft.photos));
-  for (const name of WORK) for (const { id } of await stores[name].all()) if (!photos.has(id)) await stores[name].remove(id);
+  const real = (await stores.receipts.all()).filter((record) => outlives(record, here));
+  const spared = new Set([...kept.flatMap((draft) => draft.photos), ...real.flatMap((record) => [record.id, ...(record.photos?.ids ?? [])])]);
+  for (const name of WORK) for (const { id } of await stores[name].all()) if (!spared.has(id)) await stores[name].remove(id);
   for (const { id, value } of await stores.answers.all()) if (value.history) await stores.answers.remove(id);
   // The practice form that a draft may be based on is gone.
   for (const draft of kept) await stores.drafts.put({ ...draft, base: { revision: 0, form: null } });
@@ -59,23 +79,35 @@ async function forgetWork(stores, endedAt) {
 /** Fetches the status, and deletes the work of an ended rehearsal. Returns whether the server answered. */
 export async function askRehearsal(token) {
   const answer = token && (await get("/status", token));
-  // An expired token can send nothing, and the next request leads to the sign-in.
-  if (answer?.status === 401) return true;
+  if (answer?.status === 401) {
+    await signedOut(token);
+    return true;
+  }
   if (answer?.status !== 200 || !answer.body?.index) return false;
   const { rehearsal: since, index } = answer.body;
+  const here = originOf(answer.body);
+  if (here !== (await origin())) {
+    // Another history may have a lower level and lower indexes.
+    await transact(["meta"], async ({ meta }) => {
+      await meta.put({ id: "rehearsal", ...(await meta.get("rehearsal")), index: 0 });
+      await meta.put({ id: "level", level: answer.body.level });
+      await meta.put({ id: "origin", origin: here });
+    });
+    changed();
+  }
   if (answer.body.level > (await level())) await write("meta", { id: "level", level: answer.body.level });
   if (answer.body.public_url !== (await site())) await write("meta", { id: "site", url: answer.body.public_url });
   if (answer.body.demo !== (await demo())) {
     await write("meta", { id: "demo", notice: answer.body.demo });
     changed();
   }
-  if (answer.body.rehearsal_ended_at) await forgetReceipts(answer.body.rehearsal_ended_at);
+  if (since || answer.body.rehearsal_ended_at) await sortReceipts(here, answer.body);
   if (since === (await rehearsal()).since) return true;
   await transact(["meta", "answers", ...WORK], async (stores) => {
     const known = await stores.meta.get("rehearsal");
     // Ignore the status of a lagging node.
     if (known && (index < known.index || known.since === since)) return;
-    const kept = known?.since && (await forgetWork(stores, since ? undefined : answer.body.rehearsal_ended_at));
+    const kept = known?.since && (await forgetWork(stores, here, since ? undefined : answer.body.rehearsal_ended_at));
     await stores.meta.put({ id: "rehearsal", since, index, ended: !since, kept });
   });
   changed();

@@ -41,7 +41,7 @@ async function baseOf(work) {
     return { revision: listed?.revision ?? 0, form: null };
   }
   const known = ((await numbersKept(work.contest, work.station)) ?? (await numbersLatest(work.contest, work.station)))?.value;
-  const receipt = (await receiptsOf(work)).at(-1);
+  const receipt = (await receiptsOf(work)).filter((record) => !record.lost).at(-1);
   // This phone's last receipt may be newer than its cached form.
   if (receipt && receipt.receipt.revision > (known?.revision ?? 0)) return { revision: receipt.receipt.revision, form: receipt.form };
   return { revision: known?.revision ?? 0, form: known?.form ?? null };

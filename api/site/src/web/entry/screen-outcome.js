@@ -1,54 +1,27 @@
 // The state of a station's form: queued, being sent, refused, or accepted with a receipt.
 
 import { follow } from "./bus.js";
+import { awaitsCheck } from "./copies.js";
 import { button, h, notice, show } from "./dom.js";
-import { blank, discard, draft as draftOf, partial, reasonFor, save } from "./drafts.js";
+import { blank, draft as draftOf, partial, save } from "./drafts.js";
 import { hope } from "./drain.js";
 import { contest as contestOf, numbersLatest, station as stationOf, stationsKept, stationsLatest } from "./knowledge.js";
 import { provable } from "./proofs.js";
 import { PHOTOS_FOLLOW, queued, receiptsOf, takeBack } from "./queue.js";
 import { receiptCard } from "./receipt.js";
+import { origin, rehearsal } from "./rehearsal.js";
 import { FORM_ANSWERS, nameOf, placeOf } from "./screen-form.js";
-import { kindOf } from "./screen-stations.js";
+import { expiredNotice, kindOf } from "./screen-stations.js";
+import { load } from "./server.js";
 import { session, smsModule } from "./session.js";
-import { COUNT_KINDS } from "./form-kind.js";
-import { boxesOf, numberAt, valuesOf } from "./shape.js";
-import { KEEP_DATA, photoWords, problemWords, stateKind, stateWords, waitingWords } from "./texts.js";
+import { valuesOf } from "./shape.js";
+import { CHECKING, KEEP_DATA, LOST, photoWords, problemWords, stateKind, stateWords, waitingWords } from "./texts.js";
 import { grouped } from "./words.js";
 
-/** Shows the differences from a newer revision, and offers to correct it. */
+/** The comparison with a newer revision. It needs the network. */
 async function conflict(work, contest, item) {
-  const latest = await numbersLatest(work.contest, work.station);
-  const rebase = async () => {
-    const draft = await draftOf(work);
-    if (!draft || !(await takeBack(item.id))) return;
-    // After an undo, the write is the same as the refused one. It needs a new key, or the server replays the refusal.
-    await save({ ...draft, attempt: (draft.attempt ?? 0) + 1, reason: draft.reason || reasonFor(latest.value.form), base: { revision: latest.value.revision, form: latest.value.form } });
-    // Open the form, because a correction needs a reason.
-    location.hash = `#/isi/${work.contest}/${work.station}`;
-  };
-  // The import that wrote that revision was undone.
-  if (latest?.fresh && latest.value.state === "absent") return h("div", {}, h("p", {}, "Revisi itu sudah dibatalkan. TPS ini belum punya formulir."), h("div", { class: "actions" }, button("Jadikan laporan pertama", rebase, { class: "main" })));
-  if (!latest?.fresh || !latest.value.form) return h("p", {}, "Revisi itu belum bisa dimuat; perlu sinyal.");
-  const [theirs, ours] = [valuesOf(latest.value.form, contest), valuesOf(item.content.form, contest)];
-  const different = boxesOf(contest).filter((box) => box.pointer in theirs && numberAt(theirs, box.pointer) !== numberAt(ours, box.pointer));
-  // This phone may still have the numbers of the annulled vote.
-  const repeated = !item.content.count_kind && COUNT_KINDS[latest.value.count_kind];
-  const completes = !repeated && partial(latest.value.form);
-  // An undo of the import would leave the station without this officer's numbers.
-  const last = latest.value.history.at(-1);
-  const imported = !repeated && different.length === 0 && Boolean(last?.import) && !last.undone;
-  const rows = different.map((box) => h("tr", {}, h("th", { scope: "row" }, box.name), h("td", {}, grouped(numberAt(theirs, box.pointer) ?? 0)), h("td", {}, grouped(numberAt(ours, box.pointer) ?? 0))));
-  const upon = button(`Jadikan koreksi atas revisi ${grouped(latest.value.revision)}`, rebase, { class: !repeated && (completes || imported || different.length > 0) && "main" });
-  const drop = !completes && !imported && button("Pakai revisi yang sudah ada", async () => {
-    const draft = await draftOf(work);
-    if (!(await takeBack(item.id))) return;
-    if (draft) await discard(draft);
-    location.hash = "#/";
-  }, { class: (repeated || different.length === 0) && "main" });
-  return h("div", {}, repeated ? notice("warn", repeated, h("p", {}, "Revisi itu berasal dari formulir yang baru. Jangan kirim angka dari formulir lama sebagai koreksi.")) : null, h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Perbandingan revisi" }, h("table", {}, h("caption", {}, different.length === 0 ? "Semua angka sama" : "Angka yang berbeda"),
-    h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Isian"), h("th", { scope: "col" }, `Revisi ${grouped(latest.value.revision)}`), h("th", { scope: "col" }, "Isian Anda"))), h("tbody", {}, rows))),
-    completes ? h("p", {}, "Revisi itu baru terisi sebagian. Kirim isian Anda sebagai koreksi untuk melengkapinya.") : imported ? h("p", {}, "Revisi itu berasal dari impor dan masih bisa dibatalkan. Kirim isian Anda sebagai koreksi supaya tetap tercatat.") : different.length === 0 && h("p", {}, "Foto atau alasan Anda belum tercatat di revisi itu. Kirim sebagai koreksi kalau perlu ikut tercatat."), h("div", { class: "actions" }, upon, drop));
+  const [module, latest] = await Promise.all([load("conflict").catch(() => null), numbersLatest(work.contest, work.station)]);
+  return (latest?.fresh && module?.comparison(work, contest, item, latest.value)) || h("p", {}, "Revisi itu belum bisa dimuat. Cari sinyal, lalu muat ulang aplikasi.");
 }
 
 async function waitingCard(work, contest, item, signedIn) {
@@ -78,6 +51,13 @@ function photoNotice(work, contest, record, signedIn) {
   });
   const retry = signedIn ? button("Coba kirim foto sekarang", () => hope(true)) : h("a", { class: "button main", href: "#/masuk" }, "Masuk lagi");
   return notice(kind, label, detail && h("p", {}, detail), state !== "attached" && h("div", { class: "actions" }, state === "refused" ? again : retry));
+}
+
+/** Why a receipt is void. With `offer`, the officer may send its form by hand. */
+function lostNotice(work, contest, record, offer) {
+  const node = notice("bad", LOST, h("p", {}, record.news));
+  if (offer && record.lost.again) load("restore-notices").then((module) => node.append(module.offer(work, contest, record)), () => undefined);
+  return node;
 }
 
 /** The station's state on the server, for when this phone has no receipt. */
@@ -111,14 +91,19 @@ export async function outcomeScreen(context) {
   const [contest, station] = await Promise.all([contestOf(work.contest), stationOf(work.station)]);
   if (!contest) throw new Error("contest not known");
   const place = h("div", { class: "stack", "aria-live": "polite" });
-  const there = await known(work);
+  let thereOrigin = await origin();
+  let there = await known(work);
   let seen = null;
   let turns = 0;
 
   async function draw() {
     const turn = (turns += 1);
     const [item, receipts, draft, account] = await Promise.all([queued(work), receiptsOf(work), draftOf(work), session()]);
-    const follows = await provable(work);
+    const [follows, here, { since }] = await Promise.all([provable(work), origin(), rehearsal()]);
+    if (here !== thereOrigin) {
+      there = await known(work);
+      thereOrigin = here;
+    }
     const stuck = item?.kind === "report" && item.state !== "refused" && (item.sms || item.failures > 0 || !navigator.onLine || !account?.token);
     const sms = stuck && account?.sms && (await (await smsModule())?.smsCard(item, account.sms));
     // A later call may have overtaken this one.
@@ -127,10 +112,12 @@ export async function outcomeScreen(context) {
       location.replace(`#/isi/${work.contest}/${work.station}`);
       return;
     }
-    const receipt = receipts.at(-1);
-    const photographed = receipts.filter((one) => one.photos).at(-1);
+    const last = receipts.at(-1);
+    const receipt = last?.lost ? undefined : last;
+    const checking = awaitsCheck(last, here);
+    const photographed = receipts.filter((one) => one.photos && !one.lost).at(-1);
     const photos = photographed && photoWords(photographed.photos, Boolean(account?.token));
-    const text = JSON.stringify([sms && [item.sms, account.sms], item?.state, item?.problem, item?.progress, item?.why, photos, receipt?.id, follows, Boolean(receipt?.proof?.text), Boolean(receipt?.proof?.invalid), Boolean(draft), Boolean(account?.token)]);
+    const text = JSON.stringify([sms && [item.sms, account.sms], item?.state, item?.problem, item?.progress, item?.why, photos, receipt?.id, last?.news, checking, here, since, follows, Boolean(receipt?.proof?.text), Boolean(receipt?.proof?.invalid), Boolean(draft), Boolean(account?.token)]);
     if (text === seen) return;
     seen = text;
     const accepted = receipt && { state: receipt.state, revision: receipt.receipt.revision };
@@ -138,7 +125,11 @@ export async function outcomeScreen(context) {
     const newer = accepted && state.revision > accepted.revision && notice("warn", `Ada revisi lebih baru: ${grouped(state.revision)}`, h("p", {}, `Bukan dari HP ini. Status sekarang: ${stateWords(state.state)}.`));
     const nodes = item
       ? [sms, await waitingCard(work, contest, item, Boolean(account?.token)), receipt && receiptCard(receipt, contest, follows)]
-      : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest, follows) : state && state.state !== "absent" && notice(stateKind(state.state), stateWords(state.state), h("p", {}, `Revisi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
+      : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest, follows) : state && state.state !== "absent" && notice(last ? "info" : stateKind(state.state), last ? "Formulir lain" : stateWords(state.state), h("p", {}, `Revisi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
+    // A form that is sent during a rehearsal would be deleted with it.
+    nodes.unshift(checking && notice("warn", null, CHECKING), last?.lost ? lostNotice(work, contest, last, !item && !draft && !since) : last?.news && notice("good", "Sudah dikirim ulang", h("p", {}, last.news)));
+    if (receipt && !item && !account?.token) nodes.unshift(expiredNotice());
+    if (last?.lost) nodes.push(h("details", {}, h("summary", {}, "Tanda terima lama"), receiptCard(last, contest, false)));
     // A conflict waits for the network, so a later call may have drawn another state.
     if (context.alive() && text === seen) place.replaceChildren(...nodes.filter(Boolean));
     if (receipt && !item) void stationsLatest(work.contest);

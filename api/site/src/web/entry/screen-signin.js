@@ -1,8 +1,9 @@
 // Signing in: by activation code (typed, scanned, or from the URL), or by password.
 
-import { canScan, scan } from "./camera.js";
+import { canScan } from "./camera.js";
 import { announce, button, h, notice, point, show } from "./dom.js";
 import { queueOf, queueOfAll } from "./queue.js";
+import { load } from "./server.js";
 import { signIn } from "./session.js";
 import { leavingWords, signInWords } from "./texts.js";
 
@@ -36,7 +37,7 @@ function scanner(fill, context) {
     toggle.textContent = "Tutup kamera";
     video.hidden = false;
     try {
-      const found = await scan(video, abort.signal);
+      const found = await (await load("scan")).scan(video, abort.signal);
       if (found) fill(found);
     } catch {
       announce("Kamera tidak bisa dibuka. Ketik kode aktivasi.");

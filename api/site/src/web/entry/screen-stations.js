@@ -1,14 +1,17 @@
 // The account's stations with the state of each form. Offline, it shows the cached list.
 
 import { follow } from "./bus.js";
+import { awaitsCheck } from "./copies.js";
 import { button, h, notice, show } from "./dom.js";
 import { draftsOf, workId } from "./drafts.js";
 import { ballots, prepare, stationsKept, stationsLatest } from "./knowledge.js";
 import { waitingPhotos } from "./photo-queue.js";
 import { queueOf, receiptsOfAccount } from "./queue.js";
-import { askRehearsal } from "./rehearsal.js";
+import { askRehearsal, origin } from "./rehearsal.js";
+import { load } from "./server.js";
 import { session, signOut } from "./session.js";
-import { leavingWords, photoWords, roleWords, stateKind, stateWords, waitingWords } from "./texts.js";
+import { readAll } from "./store.js";
+import { CHECKING, leavingWords, LOST, photoWords, roleWords, stateKind, stateWords, waitingWords } from "./texts.js";
 import { grouped, moment } from "./words.js";
 
 const PREPARED_MAX = 12;
@@ -34,6 +37,7 @@ function standing(station, local, signedIn) {
   const receipt = local.receipts.get(local.id(station));
   const draft = local.drafts.has(local.id(station)) ? chip("warn", "Draf di HP") : null;
   if (draft) return draft;
+  if (receipt?.lost) return chip("bad", LOST);
   const photos = local.photos.get(local.id(station));
   if (photos) return chip(photoWords(photos, signedIn).kind, photoWords(photos, signedIn).label);
   const ours = receipt && (station.revision < receipt.receipt.revision || (station.revision === receipt.receipt.revision && station.state === receipt.state));
@@ -49,7 +53,7 @@ async function localOf(now) {
     id: ({ contest, code: station }) => workId({ account: now.username, contest, station, kind }),
     queue: new Map(queue.map((item) => [item.id, item])),
     receipts: new Map(newest.map((receipt) => [receipt.work, receipt])),
-    photos: new Map(newest.filter(({ photos }) => photos && photos.state !== "attached").map(({ work, photos }) => [work, photos])),
+    photos: new Map(newest.filter(({ photos, lost }) => photos && !lost && photos.state !== "attached").map(({ work, photos }) => [work, photos])),
     drafts: new Set(drafts.filter((draft) => Object.keys(draft.values).length > 0).map((draft) => draft.id)),
   };
 }
@@ -96,10 +100,30 @@ function nothing(now) {
   return notice("info", "Daftar TPS belum bisa dimuat", h("p", {}, "Perlu sinyal satu kali untuk memuat daftar. Setelah itu semua bisa dibuka tanpa sinyal."), button("Coba lagi", () => dispatchEvent(new Event("hashchange"))));
 }
 
+/** A restore may have lost the session together with a form, so signing in matters even if nothing waits. */
+export function expiredNotice() {
+  return notice("warn", "Sesi berakhir", h("p", {}, h("a", { href: "#/masuk" }, "Masuk lagi"), " supaya kiriman dilanjutkan dan tanda terima diperiksa. Isian dan kiriman tetap tersimpan di HP."));
+}
+
+let newsTurns = 0;
+
+/** Shows what became of the receipts after a restore. The list does not wait for it, because it may need the network. */
+async function drawNews(place, account, local, signedIn) {
+  const turn = (newsTurns += 1);
+  const [all, here] = await Promise.all([readAll("receipts"), origin()]);
+  const waiting = new Set(all.filter((record) => awaitsCheck(record, here)).map((record) => record.account));
+  const nodes = [!signedIn && expiredNotice(), waiting.delete(account) && notice("warn", null, CHECKING)].filter(Boolean);
+  const unread = [...local.receipts.values()].filter((record) => record.unread);
+  const module = unread.length + waiting.size > 0 && (await load("restore-notices").catch(() => null));
+  if (module) nodes.push(...module.summary(account, unread, [...waiting]));
+  if (turn === newsTurns && place.textContent !== nodes.map((node) => node.textContent).join("")) place.replaceChildren(...nodes);
+}
+
 export async function stationsScreen(context) {
   const now = context.session;
   if (now.role === "sms_gateway") return show("Akun ini bukan untuk petugas", leave(now));
   const list = h("ul", { class: "stations" });
+  const news = h("div", { class: "news", role: "status" });
   const age = h("p", { class: "hint", role: "status" });
   const filter = h("input", { id: "saring", type: "search", autocomplete: "off", oninput: () => draw() });
   const filterBox = h("div", { class: "field", hidden: true }, h("label", { for: "saring" }, "Cari TPS (nama, desa, kecamatan, atau kode)"), filter);
@@ -108,6 +132,7 @@ export async function stationsScreen(context) {
 
   async function draw() {
     const [account, local] = await Promise.all([session(), localOf(now)]);
+    drawNews(news, now.username, local, Boolean(account?.token)).catch((error) => console.warn("news", error));
     const stations = known?.stations ?? [];
     filterBox.hidden = stations.length < FILTER_FROM;
     const wanted = filter.value.toLowerCase().split(/\s+/);
@@ -128,8 +153,7 @@ export async function stationsScreen(context) {
 
   await follow(context, draw);
   if (!context.alive()) return;
-  const expired = now.token ? null : notice("warn", "Sesi berakhir", h("p", {}, "Masuk lagi supaya kiriman dilanjutkan. Isian dan kiriman tetap tersimpan di HP."));
-  show(now.role === "reviewer" ? "TPS untuk bacaan kedua" : "TPS saya", expired, filterBox, list, age, leave(now));
+  show(now.role === "reviewer" ? "TPS untuk bacaan kedua" : "TPS saya", news, filterBox, list, age, leave(now));
   const [latest] = await Promise.all([tasksOf(now.scope, true), askRehearsal(now.token)]);
   if (!context.alive()) return;
   known = latest ?? known;

@@ -13,6 +13,8 @@ const SKIP_MS = 10 * 60 * 1000;
 let answered = null;
 let fallbacks = 0;
 let skipUntil = 0;
+const modules = {};
+const attempts = {};
 
 /** Whether the server answered the last call; null before the first. */
 export function reached() {
@@ -91,4 +93,11 @@ export async function upload(token, blob) {
   if (fallbacks < FALLBACKS_MIN) skipUntil = 0;
   else if (origin) skipUntil = performance.now() + SKIP_MS;
   return answer;
+}
+
+/** A module that is not part of a first visit. Rejects without a network, and if the server has another release. */
+export async function load(name) {
+  attempts[name] = (attempts[name] ?? 0) + 1;
+  // Browsers remember a failed import, so each attempt has its own address.
+  return (modules[name] ??= await import(`./${name}.js?${attempts[name]}`));
 }

@@ -2,7 +2,7 @@
 
 import { changed } from "./bus.js";
 import { keyOf } from "./canonical.js";
-import { get, send } from "./server.js";
+import { get, load, send } from "./server.js";
 import { read, remove, transact, write } from "./store.js";
 
 const ID = "session";
@@ -67,13 +67,9 @@ export async function keepSmsModule() {
   if (!(await store.match(path))) await store.add(path);
 }
 
-let sms = null;
-let loads = 0;
-
 /** The module for SMS; null without a key, or if it cannot be loaded. It is not part of a first visit. */
 export async function smsModule() {
-  // Browsers remember a failed import, so each attempt has its own address.
-  return (await session())?.sms && (sms ??= await import(`./sms.js?${(loads += 1)}`).catch(() => null));
+  return (await session())?.sms && load("sms").catch(() => null);
 }
 
 /** Signs out locally, then at the server. Returns whether the server's session ended. */

@@ -67,11 +67,7 @@ async function begun(names, mode) {
   }
 }
 
-/**
- * Runs `work` in one transaction over the named stores. Returns its result once the transaction is durable.
- * `work` may await only requests to these stores.
- */
-export async function transact(names, work, mode = "readwrite") {
+async function attempt(names, work, mode = "readwrite") {
   const transaction = await begun(names, mode);
   const done = new Promise((resolve, reject) => {
     transaction.oncomplete = resolve;
@@ -91,6 +87,33 @@ export async function transact(names, work, mode = "readwrite") {
       // It has ended already.
     }
     throw error;
+  }
+}
+
+/** Deletes the oldest photos that the server has attached, those of one form. Returns whether there were any. */
+function freeSpace() {
+  return attempt(["receipts", "photos"], async ({ receipts, photos }) => {
+    for (const record of (await receipts.all()).sort((left, right) => left.kept_at - right.kept_at)) {
+      if (record.photos?.state !== "attached" || !(await photos.get(record.photos.ids[0]))) continue;
+      for (const id of record.photos.ids) await photos.remove(id);
+      return true;
+    }
+    return false;
+  });
+}
+
+/**
+ * Runs `work` in one transaction over the named stores. Returns its result once the transaction is durable.
+ * `work` may await only requests to these stores. On a full phone it runs again, after copies of photos are deleted.
+ */
+export async function transact(names, work, mode) {
+  for (;;) {
+    try {
+      return await attempt(names, work, mode);
+    } catch (error) {
+      // A cached response is worth less than a photo.
+      if (error?.name !== "QuotaExceededError" || names[0] === "answers" || !(await freeSpace())) throw error;
+    }
   }
 }
 

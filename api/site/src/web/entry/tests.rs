@@ -7,7 +7,7 @@ use http::{HeaderMap, HeaderValue, Method, Request, StatusCode};
 use http_body_util::BodyExt as _;
 use tower::ServiceExt as _;
 
-use super::{BUNDLE, SOURCES, build_bundle, loads_first, routes, without_comment_lines};
+use super::{BUNDLE, SOURCES, build_bundle, loads_first, routes};
 use crate::page::Page;
 
 /// Size budget for a first visit, in compressed bytes.
@@ -98,13 +98,4 @@ fn request_gets_gzip_instead_of_waiting_for_brotli() {
     assert_eq!(encoding(&page), "gzip");
     page.compress();
     assert_eq!(encoding(&page), "br");
-}
-
-#[test]
-fn comment_stripping_keeps_only_code() {
-    assert_eq!(without_comment_lines("// a\n  /** b */\n\nc();\n"), "c();\n");
-    assert_eq!(without_comment_lines("/**\n * a\n */\n  b();\n"), "b();\n");
-    for kept in ["/* a */ b(); /* c */\n", "a('//b');\n", "a(`\n// b\n`);\n"] {
-        assert_eq!(without_comment_lines(kept), kept);
-    }
 }

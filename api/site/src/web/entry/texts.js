@@ -36,6 +36,8 @@ export function roleWords(role) {
 
 const SCANNER_DOWN = "Pemeriksa virus di server sedang tidak menjawab.";
 export const KEEP_DATA = "Jangan hapus data peramban, dan buka aplikasi ini lagi dalam sehari: yang belum diterima hanya ada di HP ini.";
+export const LOST = "Tanda terima tidak berlaku";
+export const CHECKING = "Data server dipulihkan, dan tanda terima belum diperiksa. Biarkan aplikasi terbuka di tempat yang ada sinyal. Kalau lama, muat ulang aplikasi.";
 
 /** The state of the photos that follow a form: {label, detail, kind}. */
 export function photoWords({ ids, state, why, progress, problem }, signedIn) {

@@ -4,13 +4,13 @@
 
 use std::time::Duration;
 
+use kit::links::{LinkCondition, Links, Pair};
 use tokio::time::sleep;
 
 use super::super::watch::Silence;
 use super::kind::PlannedFault;
 use crate::fleet::Fleet;
 use crate::hosts::Drops;
-use crate::links::{LinkCondition, Links, Pair};
 use crate::{RunError, harness};
 
 /// Length of one phase of a flapping link.

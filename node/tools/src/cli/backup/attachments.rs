@@ -27,18 +27,22 @@ const STAGING: &str = "staging";
 /// Number of files copied per flush of the file system.
 const BATCH_FILES: usize = 1_000;
 /// Concurrent transfers to or from a bucket.
-const TRANSFERS_MAX: usize = 8;
+pub(super) const TRANSFERS_MAX: usize = 8;
 const FILE_BYTES_MAX: u64 = cluster::settings::ATTACHMENT_BYTES_MAX + TRAILER_BYTES;
 
 /// The bytes of an attachment, if their hash matches the file name.
 fn read_checked(path: &Path) -> io::Result<Option<Vec<u8>>> {
     let mut bytes = Vec::new();
     File::open(path)?.take(FILE_BYTES_MAX).read_to_end(&mut bytes)?;
-    let attachment = usize::try_from(TRAILER_BYTES)
-        .ok()
-        .and_then(|trailer| bytes.get(..bytes.len().checked_sub(trailer)?));
-    let whole = attachment.is_some_and(|attachment| path.ends_with(hex(&Sha256::digest(attachment))));
+    let whole = path.file_name().and_then(|name| name.to_str()).is_some_and(|name| is_intact(name, &bytes));
     Ok(whole.then_some(bytes))
+}
+
+/// Whether an attachment's file, without its trailer, has the hash `name`.
+pub(super) fn is_intact(name: &str, file: &[u8]) -> bool {
+    let attachment =
+        usize::try_from(TRAILER_BYTES).ok().and_then(|trailer| file.get(..file.len().checked_sub(trailer)?));
+    attachment.is_some_and(|attachment| hex(&Sha256::digest(attachment)) == name)
 }
 
 /// Reads an attachment; `None` if it is missing or damaged. Prints a note for a damaged one.

@@ -38,7 +38,7 @@ impl Position {
 pub(super) struct Entry {
     pub(super) id: String,
     /// `None` if the manifest is unreadable.
-    position: Option<Position>,
+    pub(super) position: Option<Position>,
 }
 
 impl Entry {
@@ -85,6 +85,21 @@ impl Catalog {
 
     pub(super) fn newest(&self) -> Option<&str> {
         self.0.last().map(|entry| entry.id.as_str())
+    }
+
+    /// The readable backups, oldest first.
+    pub(super) fn positions(&self) -> impl DoubleEndedIterator<Item = (&str, Position)> {
+        self.0.iter().filter_map(|entry| Some((entry.id.as_str(), entry.position?)))
+    }
+
+    /// The newest readable backup of an epoch.
+    pub(super) fn newest_of(&self, epoch: u64) -> Option<&str> {
+        self.positions().rfind(|(_, backup)| backup.epoch == epoch).map(|(id, _)| id)
+    }
+
+    /// The indexes of the readable backups of an epoch.
+    pub(super) fn indexes(&self, epoch: u64) -> Vec<u64> {
+        self.positions().filter(|(_, backup)| backup.epoch == epoch).map(|(_, backup)| backup.index).collect()
     }
 
     /// Whether at least `count` backups continue `entry`. `count` is at least 1.

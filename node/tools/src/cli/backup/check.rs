@@ -1,4 +1,4 @@
-//! Chooses a backup and checks its files and rows.
+//! Checks the files and rows of a full backup.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use node_setup::text;
 use store::RocksDisk;
 use store::backup::{BackupDirectory, BackupManifest, Fault, VerifiedBackup};
 
-use super::catalog::{Catalog, how_to_give_up};
+use super::catalog::how_to_give_up;
 use super::place::{Archived, Place};
 use super::scratch;
 use crate::data;
@@ -64,27 +64,13 @@ pub(super) fn manifest(
     })
 }
 
-/// Checks every byte and row of the named backup, or of the newest, without changing it. Prints a warning if the newest
-/// may be from a clone.
-pub fn check(place: &mut Place, id: Option<&str>) -> Result<BackupCheck, Failure> {
-    check_with(place, id, print_error)
-}
-
-/// Like [`check`], but passes that warning to `warn`.
-pub(super) fn check_with(
+/// Checks every byte and row of the backup `id` without changing it. Fails if `id` is `None` or names no backup.
+pub(super) fn check(
     place: &mut Place,
+    directory: BackupDirectory<RocksDisk>,
     id: Option<&str>,
-    mut warn: impl FnMut(&str),
 ) -> Result<BackupCheck, Failure> {
-    block_on(place.fetch_manifests())?;
-    let directory = place.open()?;
-    let catalog = Catalog::read(&directory)?;
-    if id.is_none() {
-        for warning in catalog.other_histories() {
-            warn(&warning);
-        }
-    }
-    let manifest = manifest(&directory, place.dir(), id.or(catalog.newest()))?;
+    let manifest = manifest(&directory, place.dir(), id)?;
     block_on(place.fetch_objects(&manifest, Archived::Fail, None))?;
     let faults = directory.faults(&manifest).map_err(|error| Failure::failed(error.to_string()))?;
     if !faults.is_empty() {

@@ -5,8 +5,8 @@
 //!
 //! A lock object holds `1` and a newline. A key that cannot delete releases its lock by making the object empty.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use bucket::Bucket;
@@ -32,6 +32,24 @@ const REMOVALS_MAX: usize = 1_000;
 /// Longest wait for the release after a signal. systemd kills a command 90 s after its SIGTERM.
 const RELEASE_AFTER_SIGNAL_MAX: Duration = Duration::from_mins(1);
 
+/// Whether this process holds no lock.
+static IS_FREE: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(AtomicBool::new(true)));
+/// Whether something ends the process on a signal that arrives after a lock was released.
+static ARE_SIGNALS_HANDLED: AtomicBool = AtomicBool::new(false);
+
+/// For a command that listens for SIGINT and SIGTERM itself. It calls [`wait_until_free`] before it exits.
+pub(super) fn leave_signals_to_caller() {
+    ARE_SIGNALS_HANDLED.store(true, Ordering::SeqCst);
+}
+
+/// Waits until another thread has released its lock. After [`RELEASE_AFTER_SIGNAL_MAX`], the lock is left to expire.
+pub(super) async fn wait_until_free() {
+    let began = tokio::time::Instant::now();
+    while !IS_FREE.load(Ordering::SeqCst) && began.elapsed() < RELEASE_AFTER_SIGNAL_MAX {
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
 pub(super) struct Lock<'a> {
     bucket: &'a Bucket,
     key: String,
@@ -41,7 +59,7 @@ pub(super) struct Lock<'a> {
 
 impl<'a> Lock<'a> {
     /// Runs `work` while no other command changes these backups. SIGINT and SIGTERM cancel `work` and release the
-    /// lock. A process calls this once: afterwards, those signals end it at once.
+    /// lock. A process holds one lock at a time.
     pub(super) async fn hold<T>(
         bucket: &'a Bucket,
         work: impl AsyncFnOnce(&mut Self) -> Result<T, Failure>,
@@ -50,11 +68,13 @@ impl<'a> Lock<'a> {
         let mut lock = Self { bucket, key, renewed_ms: SystemClock.now().0 };
         let mut signals = Signals::listen()?;
         // Tokio never removes its signal handlers, so later steps of the command would ignore the signals.
-        let is_released = Arc::new(AtomicBool::new(false));
-        for signal in [SIGINT, SIGTERM] {
-            signal_hook::flag::register_conditional_default(signal, Arc::clone(&is_released))
-                .map_err(|error| Failure::failed(error.to_string()))?;
+        if !ARE_SIGNALS_HANDLED.swap(true, Ordering::SeqCst) {
+            for signal in [SIGINT, SIGTERM] {
+                signal_hook::flag::register_conditional_default(signal, Arc::clone(&IS_FREE))
+                    .map_err(|error| Failure::failed(error.to_string()))?;
+            }
         }
+        IS_FREE.store(false, Ordering::SeqCst);
         let locked = async {
             let done = match lock.acquire().await {
                 Ok(()) => work(&mut lock).await,
@@ -78,7 +98,7 @@ impl<'a> Lock<'a> {
                 (Err(stopped), released.unwrap_or(false))
             }
         };
-        is_released.store(true, Ordering::SeqCst);
+        IS_FREE.store(true, Ordering::SeqCst);
         if !is_free {
             let key = &lock.key;
             print_error(&text!(

@@ -1,16 +1,21 @@
-//! `rakit backup`: takes a backup of a running cluster; lists, verifies and prunes backups.
+//! `rakit backup`: takes a backup of a running cluster, or follows its log; lists, verifies and prunes backups.
 //!
 //! Invariant: a backup is reported as complete only after every byte was read back from disk.
 
 pub(crate) mod attachments;
 mod catalog;
 mod check;
+mod follow;
 mod list;
 mod lock;
+mod log_files;
+mod log_survey;
 mod place;
+mod point;
 mod scratch;
 mod source;
 mod take;
+mod typed_time;
 mod verify;
 
 use std::path::PathBuf;
@@ -18,8 +23,9 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use node_setup::failure::Failure;
 
-pub use self::check::{BackupCheck, check};
+pub use self::check::BackupCheck;
 pub use self::place::Place;
+pub use self::point::{CheckedState, PointArguments};
 use node_client::operator::Operator;
 use node_client::output::Output;
 
@@ -46,6 +52,12 @@ pub struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
+    /// Keep copying the log and the photos, and take full backups, until stopped
+    /// | Terus menyalin log dan foto, dan mengambil cadangan penuh, sampai dihentikan
+    Follow(follow::Arguments),
+    /// End the alarm about a continuous backup that was stopped on purpose
+    /// | Mengakhiri peringatan tentang cadangan berkelanjutan yang sengaja dihentikan
+    Unfollow(Operator),
     /// List the backups of a directory, oldest first
     /// | Menampilkan cadangan di sebuah direktori, mulai dari yang tertua
     List {
@@ -77,22 +89,30 @@ enum Verb {
         /// | Direktori cadangan, atau alamat S3
         #[arg(value_name = "DIR")]
         dir: PathBuf,
-        /// Name of the backup; default: the newest
-        /// | Nama cadangan; tanpa ini yang terbaru
-        #[arg(long, value_name = "ID")]
-        id: Option<String>,
+        #[command(flatten)]
+        point: PointArguments,
     },
 }
 
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
+    let print = |(value, line): (serde_json::Value, String)| output.answer(&value, || line);
     match &arguments.verb {
+        Some(Verb::Follow(arguments)) => follow::run(arguments, output),
+        Some(Verb::Unfollow(operator)) => follow::unfollow(operator, output),
         Some(Verb::List { dir }) => Place::with(dir, |place| list::list(place, output)),
         Some(Verb::Prune { dir, keep, dry_run }) => {
-            Place::with(dir, |place| list::prune(place, *keep, *dry_run, output))
+            Place::with(dir, |place| list::prune(place, *keep, *dry_run)).map(print)
         }
-        Some(Verb::Verify { dir, id }) => Place::with(dir, |place| verify::run(place, id.as_deref(), output)),
-        None => Place::with(&arguments.dir.clone().unwrap_or_default(), |place| {
-            take::run(place, arguments.photos.as_deref(), &arguments.operator, arguments.allow_stale, output)
-        }),
+        Some(Verb::Verify { dir, point }) => Place::with(dir, |place| verify::run(place, point, output)),
+        None => {
+            let request = take::Request {
+                operator: &arguments.operator,
+                photos: arguments.photos.as_deref(),
+                may_be_stale: arguments.allow_stale,
+                node: None,
+            };
+            let dir = arguments.dir.clone().unwrap_or_default();
+            Place::with(&dir, |place| take::run(place, &request, output)).map(print)
+        }
     }
 }

@@ -72,18 +72,23 @@ fn overtaken() -> Failure {
 }
 
 impl Place {
-    /// Runs `command` on the backup location `name`, which is a directory or a bucket address.
-    pub fn with<T>(name: &Path, command: impl FnOnce(&mut Self) -> Result<T, Failure>) -> Result<T, Failure> {
+    /// The backup location `name`, which is a directory or a bucket address.
+    pub(super) fn new(name: &Path) -> Result<Self, Failure> {
         let remote = bucket_address(name)
             .map(node_setup::bucket::settings_for)
             .transpose()?
             .map(|settings| scratch::create().map(|scratch| (settings, scratch)));
-        let mut place = Self {
+        Ok(Self {
             name: name.to_owned(),
             remote: remote.transpose()?,
             intact: BTreeSet::new(),
             has_format: false,
-        };
+        })
+    }
+
+    /// Runs `command` on the backup location `name`. Its failure names that location, not a temporary copy.
+    pub fn with<T>(name: &Path, command: impl FnOnce(&mut Self) -> Result<T, Failure>) -> Result<T, Failure> {
+        let mut place = Self::new(name)?;
         command(&mut place).map_err(|Failure { exit, text }| Failure {
             exit,
             text: text.replace(&place.dir().display().to_string(), &name.display().to_string()),
@@ -258,9 +263,12 @@ async fn remove_object(bucket: &Bucket, lock: &mut Lock<'_>, key: &str) -> Resul
     if bucket.remove_if_allowed(key).await? {
         return Ok(());
     }
-    let url = bucket.url();
-    Err(Failure::precondition(text!(
-        "{url}/{key}: penyimpanan menolak penghapusan; jalankan `prune` dengan kunci yang boleh menghapus",
-        "{url}/{key}: the store refuses to delete it; run `prune` with a key that may delete"
-    )))
+    Err(deletion_refused(&format!("{}/{key}", bucket.url())))
+}
+
+pub(super) fn deletion_refused(path: &str) -> Failure {
+    Failure::precondition(text!(
+        "{path}: penyimpanan menolak penghapusan; jalankan `prune` dengan kunci yang boleh menghapus",
+        "{path}: the store refuses to delete it; run `prune` with a key that may delete"
+    ))
 }

@@ -48,6 +48,7 @@ impl From<Failure> for ChunkError {
     }
 }
 
+#[derive(Clone)]
 pub(super) struct Source {
     pub(super) transport: Arc<HttpTransport>,
     pub(super) base: String,
@@ -71,11 +72,14 @@ pub(super) struct Backup {
     pub(super) freshness: Freshness,
 }
 
+/// The node has every write that was acknowledged this many milliseconds ago. `None` if no leader has confirmed that.
+pub(super) fn leader_age_ms(answer: &Response<Bytes>) -> Option<u64> {
+    answer.headers().get("rakit-leader-age-ms")?.to_str().ok()?.parse().ok()
+}
+
 fn is_confirmed(answer: &Response<Bytes>) -> bool {
-    let header = |name: &str| answer.headers().get(name)?.to_str().ok();
-    let age_ms = header("rakit-leader-age-ms").and_then(|age| age.parse::<u64>().ok());
-    header("rakit-confirmed")
-        .map_or(age_ms.is_some_and(|age| age <= LEADER_AGE_MS_MAX), |word| word == "true")
+    let is_recent = leader_age_ms(answer).is_some_and(|age| age <= LEADER_AGE_MS_MAX);
+    answer.headers().get("rakit-confirmed").map_or(is_recent, |word| word == "true")
 }
 
 fn confirmed_age(answer: &Response<Bytes>) -> Option<Duration> {
@@ -260,7 +264,7 @@ impl Source {
         ))
     }
 
-    fn refused(&self, answer: &Response<Bytes>) -> Failure {
+    pub(super) fn refused(&self, answer: &Response<Bytes>) -> Failure {
         let (base, status) = (&self.base, answer.status());
         let problem = serde_json::from_slice::<api_contract::error::ProblemBody>(answer.body());
         let detail = problem.map(|problem| translations::detail(&problem)).unwrap_or_default();
@@ -268,7 +272,7 @@ impl Source {
         if status == StatusCode::CONFLICT { Failure::precondition(text) } else { Failure::unavailable(text) }
     }
 
-    async fn get(&self, path: &str, offset: Option<u64>) -> Result<Response<Bytes>, Failure> {
+    pub(super) async fn get(&self, path: &str, offset: Option<u64>) -> Result<Response<Bytes>, Failure> {
         let mut request = Request::get(format!("{}{path}", self.base));
         if let Some(offset) = offset {
             request = request.header(RANGE, format!("bytes={offset}-"));
@@ -276,7 +280,7 @@ impl Source {
         self.send(request).await
     }
 
-    async fn send(&self, request: http::request::Builder) -> Result<Response<Bytes>, Failure> {
+    pub(super) async fn send(&self, request: http::request::Builder) -> Result<Response<Bytes>, Failure> {
         let base = &self.base;
         let request = request.body(Bytes::new()).map_err(|error| Failure::usage(error.to_string()))?;
         let answer = tokio::time::timeout(ANSWER_MAX, self.transport.send(base, request)).await;

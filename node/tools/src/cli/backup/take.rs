@@ -9,7 +9,7 @@ use node_client::operator::{Operator, block_on};
 use node_client::output::Output;
 use node_setup::failure::{Exit, Failure};
 use node_setup::text;
-use serde_json::json;
+use serde_json::{Value, json};
 use store::RocksDisk;
 use store::backup::BackupDirectory;
 use tally::ids::{NodeId, hex};
@@ -20,13 +20,22 @@ use super::source::{Backup, Freshness, Source};
 use crate::data;
 use crate::rollout::NodePoller;
 
+pub(super) struct Request<'a> {
+    pub(super) operator: &'a Operator,
+    /// A node's data directory, whose photos are copied too.
+    pub(super) photos: Option<&'a Path>,
+    pub(super) may_be_stale: bool,
+    /// The URL of the node to try first.
+    pub(super) node: Option<&'a str>,
+}
+
+/// Takes a backup, and returns the result as JSON and as text.
 pub(super) fn run(
     place: &mut Place,
-    photos: Option<&Path>,
-    operator: &Operator,
-    may_be_stale: bool,
+    request: &Request<'_>,
     output: &Output,
-) -> Result<(), Failure> {
+) -> Result<(Value, String), Failure> {
+    let photos = request.photos;
     if let Some(data) = photos.filter(|data| !data.join("IDENTITY").exists()) {
         let shown = data.display();
         return Err(Failure::usage(text!(
@@ -46,7 +55,7 @@ pub(super) fn run(
     let cluster = newest.map_err(|error| data::refused(&error))?.map(|newest| newest.meta.cluster);
     let catalog = Catalog::read(&directory)?;
     let ((Backup { manifest, freshness }, fetched), photo_bucket) = block_on(async {
-        let (source, backup) = choose(&directory, operator, may_be_stale, output).await?;
+        let (source, backup) = choose(&directory, request, output).await?;
         refuse_other_cluster(cluster, backup.manifest.meta.cluster)?;
         let offered = Position::of(&backup.manifest);
         let began = if offered.epoch > 1 { source.start_of(offered.epoch).await } else { None };
@@ -70,10 +79,7 @@ pub(super) fn run(
         output.note(&text!("foto baru yang disalin: {photos}", "new photos copied: {photos}"));
     }
     if let Some(url) = photo_bucket {
-        output.warn(&text!(
-            "peringatan: foto di {url} tidak masuk cadangan; replikasikan bucket itu ke lokasi lain",
-            "warning: the photos in {url} are in no backup; replicate that bucket to another site"
-        ));
+        output.warn(&photos_in_bucket(&url));
     }
     match freshness {
         Freshness::Current => {}
@@ -93,27 +99,34 @@ pub(super) fn run(
         "notes": output.notes(),
     });
     let shown = place.name.display();
-    output.answer(&value, || {
-        text!(
-            "cadangan {id} sampai indeks {index}: {size} bita, {fetched} di antaranya baru; periksa dengan: rakit backup verify {shown}",
-            "backup {id} up to index {index}: {size} bytes, {fetched} of them new; check it with: rakit backup verify {shown}"
-        )
-    });
-    Ok(())
+    let line = text!(
+        "cadangan {id} sampai indeks {index}: {size} bita, {fetched} di antaranya baru; periksa dengan: rakit backup verify {shown}",
+        "backup {id} up to index {index}: {size} bytes, {fetched} of them new; check it with: rakit backup verify {shown}"
+    );
+    Ok((value, line))
+}
+
+pub(super) fn photos_in_bucket(url: &str) -> String {
+    text!(
+        "peringatan: foto di {url} tidak masuk cadangan; replikasikan bucket itu ke lokasi lain",
+        "warning: the photos in {url} are in no backup; replicate that bucket to another site"
+    )
 }
 
 /// Picks the first node whose backup is confirmed by a leader. If there is none and `may_be_stale` is set, picks the
 /// most up-to-date node.
 async fn choose(
     directory: &BackupDirectory<RocksDisk>,
-    operator: &Operator,
-    may_be_stale: bool,
+    request: &Request<'_>,
     output: &Output,
 ) -> Result<(Source, Backup), Failure> {
+    let Request { operator, may_be_stale, node, .. } = *request;
+    let mut urls = operator.urls()?;
+    urls.sort_by_key(|url| Some(url.as_str()) != node);
     let transport = operator.transport()?;
     let source = |base, may_be_stale| Source { transport: Arc::clone(&transport), base, may_be_stale };
     let mut last: Option<Failure> = None;
-    for source in operator.urls()?.into_iter().map(|base| source(base, false)) {
+    for source in urls.into_iter().map(|base| source(base, false)) {
         if let Some(failure) = &last {
             output.note(&text!("mencoba simpul berikutnya: {failure}", "trying the next node: {failure}"));
         }
@@ -143,7 +156,7 @@ async fn choose(
     }
 }
 
-fn refuse_other_cluster(stored: Option<[u8; 16]>, offered: [u8; 16]) -> Result<(), Failure> {
+pub(super) fn refuse_other_cluster(stored: Option<[u8; 16]>, offered: [u8; 16]) -> Result<(), Failure> {
     let Some(stored) = stored.filter(|stored| *stored != offered) else { return Ok(()) };
     let (expected, found) = (hex(&stored), hex(&offered));
     Err(Failure::precondition(text!(

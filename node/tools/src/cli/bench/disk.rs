@@ -50,8 +50,8 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         );
         let fits = match profile {
             Some(profile) => text!(
-                "cukup cepat untuk timers.profile = \"{profile}\", selama simpul lain sedekat itu pula",
-                "fast enough for timers.profile = \"{profile}\", as long as the other nodes are as near"
+                "cukup cepat untuk timers.profile = \"{profile}\"",
+                "fast enough for timers.profile = \"{profile}\""
             ),
             None => text!(
                 "terlalu lambat untuk setiap timers.profile: pakai diska lain",

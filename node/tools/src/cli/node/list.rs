@@ -19,11 +19,13 @@ pub(super) fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
     let cluster = block_on(async { Ok(client.cluster().await.map_err(CallError::from)?.value) })?;
     output.answer(&json!({"node": cluster.node, "leader": cluster.leader, "nodes": cluster.nodes}), || {
         let mut table = Table::new();
-        let header =
+        let has_sites = cluster.nodes.iter().any(|member| member.site.is_some());
+        let mut header =
             text!("simpul,peran,terjangkau,peer,petugas,publik", "node,role,reachable,peer,officers,public");
+        header.extend(has_sites.then(|| text!(",lokasi", ",site")));
         table.load_preset(presets::UTF8_BORDERS_ONLY).set_header(header.split(','));
         for member in &cluster.nodes {
-            table.add_row([
+            let cells = [
                 member.id.to_string(),
                 if cluster.leader == Some(member.id) {
                     text!("pemimpin", "leader")
@@ -34,7 +36,8 @@ pub(super) fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {
                 member.peer_address.clone(),
                 member.officer_url.clone(),
                 member.public_url.clone(),
-            ]);
+            ];
+            table.add_row(cells.into_iter().chain(member.site.clone()));
         }
         let advice = cluster.nodes.iter().filter(|member| !member.reachable);
         let advice = advice.map(|member| conditions::unreachable(member, &cluster).text(language()));

@@ -11,18 +11,20 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 
+use super::sites::{SiteRisk, plan_promotion};
 use crate::rollout::NodePoller;
 
 /// Timeout of a membership change, which waits up to thirty seconds for a learner to catch up.
-const CHANGE_MAX: Duration = Duration::from_secs(40);
+pub(super) const CHANGE_MAX: Duration = Duration::from_secs(40);
 /// Longest wait for a learner to become reachable. It is enough for a node that was just started.
 const REACH_MAX: Duration = Duration::from_secs(10);
 const REACH_PAUSE: Duration = Duration::from_millis(100);
 
-pub(super) fn promote(id: u64, operator: &Operator, output: &Output) -> Result<(), Failure> {
+pub(super) fn promote(id: u64, risk: SiteRisk, operator: &Operator, output: &Output) -> Result<(), Failure> {
     let client = operator.any(CHANGE_MAX)?;
     block_on(async {
         let member = reachable_member(&client, id).await?;
+        risk.check(&client, output, |members| plan_promotion(members, id)).await?;
         let member = MemberBody {
             id,
             incarnation: member.incarnation,
@@ -42,11 +44,15 @@ pub(super) fn promote(id: u64, operator: &Operator, output: &Output) -> Result<(
 pub(super) fn remove(
     id: u64,
     forced_by: Option<&str>,
+    risk: SiteRisk,
     operator: &Operator,
     output: &Output,
 ) -> Result<(), Failure> {
     let client = operator.any(CHANGE_MAX)?;
-    block_on(async { Ok(client.remove_member(id, forced_by).await.map_err(CallError::from)?) })?;
+    block_on(async {
+        risk.check(&client, output, |members| members.retain(|member| member.id != id)).await?;
+        Ok(client.remove_member(id, forced_by).await.map_err(CallError::from)?)
+    })?;
     output.answer(&json!({"id": id, "removed": true}), || {
         text!(
             "simpul {id} dikeluarkan; nomornya tidak dipakai lagi",
@@ -65,10 +71,21 @@ pub(super) fn transfer(to: Option<u64>, operator: &Operator, output: &Output) ->
     Ok(())
 }
 
-pub(super) fn replace(old: u64, new: u64, operator: &Operator, output: &Output) -> Result<(), Failure> {
+pub(super) fn replace(
+    old: u64,
+    new: u64,
+    risk: SiteRisk,
+    operator: &Operator,
+    output: &Output,
+) -> Result<(), Failure> {
     let client = operator.any(CHANGE_MAX)?;
     block_on(async {
         reachable_member(&client, new).await?;
+        let exchange = |members: &mut Vec<_>| {
+            plan_promotion(members, new);
+            members.retain(|member| member.id != old);
+        };
+        risk.check(&client, output, exchange).await?;
         Ok(client.replace_member(old, new).await.map_err(CallError::from)?)
     })?;
     output.answer(&json!({"removed": old, "id": new, "role": "voter"}), || {

@@ -3,11 +3,14 @@
 mod invite;
 mod list;
 mod members;
+mod sites;
 
 use clap::{Args, Subcommand};
 use node_client::operator::Operator;
 use node_client::output::Output;
 use node_setup::failure::Failure;
+
+use self::sites::SiteRisk;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Verb {
@@ -19,7 +22,12 @@ pub(super) enum Verb {
     Invite(invite::Arguments),
     /// Let a learner vote once it has caught up
     /// | Memberi hak suara kepada simpul belajar yang sudah menyusul
-    Promote(OneNode),
+    Promote {
+        #[command(flatten)]
+        one: OneNode,
+        #[command(flatten)]
+        risk: SiteRisk,
+    },
     /// Remove a node from the cluster permanently
     /// | Mengeluarkan simpul dari klaster untuk selamanya
     Remove {
@@ -33,6 +41,8 @@ pub(super) enum Verb {
         /// | Nama klaster
         #[arg(long, value_name = "NAME", requires = "force")]
         name: Option<String>,
+        #[command(flatten)]
+        risk: SiteRisk,
     },
     /// Replace a node, dead or alive, with a learner that has caught up
     /// | Memberi hak suara kepada simpul belajar di tempat simpul lain, mati atau hidup
@@ -45,6 +55,8 @@ pub(super) enum Verb {
         /// | Nomor simpul belajar
         #[arg(value_name = "NEW", value_parser = clap::value_parser!(u64).range(1..))]
         new: u64,
+        #[command(flatten)]
+        risk: SiteRisk,
         #[command(flatten)]
         operator: Operator,
     },
@@ -60,6 +72,12 @@ pub(super) enum Verb {
         #[command(flatten)]
         addresses: members::Addresses,
     },
+    /// Name the site (data centre) of a node
+    /// | Menetapkan lokasi (pusat data) simpul
+    Site(sites::SiteArguments),
+    /// Name the sites that should lead
+    /// | Menetapkan lokasi yang sebaiknya memimpin
+    Prefer(sites::PreferArguments),
     /// Drain a node: it transfers leadership and reports not ready
     /// | Mengosongkan simpul: menyerahkan kepemimpinan dan menyatakan diri tidak siap
     Drain(OptionalNode),
@@ -100,14 +118,18 @@ pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
     match verb {
         Verb::List(operator) => list::run(operator, output),
         Verb::Invite(arguments) => invite::run(arguments, output),
-        Verb::Promote(OneNode { id, operator }) => members::promote(*id, operator, output),
-        Verb::Remove { one: OneNode { id, operator }, name, force: _ } => {
-            members::remove(*id, name.as_deref(), operator, output)
+        Verb::Promote { one: OneNode { id, operator }, risk } => {
+            members::promote(*id, *risk, operator, output)
         }
-        Verb::Replace { old, new, operator } => members::replace(*old, *new, operator, output),
+        Verb::Remove { one: OneNode { id, operator }, name, risk, force: _ } => {
+            members::remove(*id, name.as_deref(), *risk, operator, output)
+        }
+        Verb::Replace { old, new, risk, operator } => members::replace(*old, *new, *risk, operator, output),
         Verb::Move { one: OneNode { id, operator }, addresses } => {
             members::move_to(*id, addresses, operator, output)
         }
+        Verb::Site(arguments) => sites::set(arguments, output),
+        Verb::Prefer(arguments) => sites::prefer(arguments, output),
         Verb::Drain(OptionalNode { id, operator }) => members::drain(*id, operator, output),
         Verb::Resume(OptionalNode { id, operator }) => members::resume(*id, operator, output),
         Verb::Transfer(OptionalNode { id, operator }) => members::transfer(*id, operator, output),

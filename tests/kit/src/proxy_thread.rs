@@ -13,13 +13,14 @@ use tokio::sync::oneshot;
 const ACCEPT_PAUSE: Duration = Duration::from_millis(20);
 
 /// A thread with its own async runtime. Dropping it cancels its tasks and waits until their sockets are closed.
-pub(crate) struct ProxyThread {
+#[derive(Debug)]
+pub struct ProxyThread {
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl ProxyThread {
-    pub(crate) fn start(name: &str, serve: impl Future<Output = ()> + Send + 'static) -> io::Result<Self> {
+    pub fn start(name: &str, serve: impl Future<Output = ()> + Send + 'static) -> io::Result<Self> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (stop, stopped) = oneshot::channel();
         let until_stopped = async move {
@@ -43,14 +44,14 @@ impl Drop for ProxyThread {
 }
 
 /// Binds a loopback port, ready for [`TcpListener::from_std`] on the proxy's thread.
-pub(crate) fn listen(port: u16) -> io::Result<std::net::TcpListener> {
+pub fn listen(port: u16) -> io::Result<std::net::TcpListener> {
     let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
     listener.set_nonblocking(true)?;
     Ok(listener)
 }
 
 /// Waits for the next connection. Keeps accepting after an error, because a closed proxy would look like a partition.
-pub(crate) async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
+pub async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
     loop {
         match listener.accept().await {
             Ok(accepted) => return accepted,

@@ -8,9 +8,8 @@ use std::net::SocketAddr;
 use super::controls::Processes;
 
 /// The index of the node whose process connected from `address`.
-pub(super) fn of(address: SocketAddr, processes: &Processes) -> Option<usize> {
+pub(super) fn of(address: SocketAddr, processes: Processes) -> Option<usize> {
     let inode = inode(address.port())?;
-    let processes = processes.lock().clone();
     let socket = format!("socket:[{inode}]");
     processes.into_iter().find(|(_, process)| holds(*process, &socket)).map(|(node, _)| node)
 }
