@@ -72,7 +72,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, round_trip_ms: u64) -> Result<
     };
     let before = term(&stage.fleet).await?;
     let writes = stage.under_load(Load::Steady, 0, script).await?;
-    let loaded = term(&stage.fleet).await?.saturating_sub(before);
+    let loaded = term(&stage.fleet).await?.abs_diff(before);
     (stage.say)(&format!(
         "{round_trip_ms} ms, {} % loss, {} s each: {idle} elections idle, {loaded} loaded, {settling} while the timers \
          adapted; {} writes, median {} ms, 99 % {} ms, longest gap {} ms",
@@ -94,7 +94,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, round_trip_ms: u64) -> Result<
 async fn elections(fleet: &Fleet, period: Duration) -> Result<u64, RunError> {
     let before = term(fleet).await?;
     sleep(period).await;
-    Ok(term(fleet).await?.saturating_sub(before))
+    Ok(term(fleet).await?.abs_diff(before))
 }
 
 /// The newest term that any node knows.
