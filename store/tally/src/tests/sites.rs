@@ -31,7 +31,7 @@ fn sites_need_their_feature_level_and_an_operator() {
 }
 
 #[test]
-fn change_of_sites_keeps_what_it_does_not_name() {
+fn sites_change_keeps_omitted_values() {
     let mut world = at_level(SITES_LEVEL);
     world.accept(Principal::System, place(&[(3, Some("c")), (1, Some("a")), (2, Some("a"))]));
     world.accept(Principal::System, prefer(&["b", "a"]));

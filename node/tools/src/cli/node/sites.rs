@@ -54,7 +54,7 @@ pub(in crate::cli) struct SiteRisk {
 }
 
 impl SiteRisk {
-    /// Refuses a change after which the count no longer survives the loss of a site, unless the operator accepts that.
+    /// Refuses a change that lets the loss of one site stop the count, unless the operator accepts the risk.
     /// The removal of an unreachable voter only gets a warning, so that an outage never blocks its own repair.
     pub(super) async fn check(
         self,
