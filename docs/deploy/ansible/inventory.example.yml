@@ -3,7 +3,7 @@ nodes:
   vars:
     ansible_user: root
     # The release that a new node gets, and the folder with its Debian package.
-    rakit_release: 0.5.0
+    rakit_release: 0.6.0
     rakit_packages: "{{ inventory_dir }}"
     # Made by install.yml where it does not exist yet; keep a copy of its folder ca in a safe.
     cluster_name: pemilu

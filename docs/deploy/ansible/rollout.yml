@@ -1,5 +1,5 @@
 # Another release on all nodes, one by one, under load; the same command goes on where it stopped.
-#   ansible-playbook --inventory inventory.yml --extra-vars rakit_release=0.6.0 rollout.yml
+#   ansible-playbook --inventory inventory.yml --extra-vars rakit_release=0.7.0 rollout.yml
 # The packages of both releases lie in `rakit_packages`. Nodes that run from the archive change to the package first:
 # docs/operating/upgrade.md. The order, the checks and the waiting are those of `rakit rollout`, which restarts a node when the
 # others are sound and not because it is next in a list.

@@ -1,6 +1,6 @@
 # syntax=docker/dockerfile:1
 # One node in a container:
-#   docker build --file docs/deploy/container/Dockerfile --tag rakit:0.5.0 .
+#   docker build --file docs/deploy/container/Dockerfile --tag rakit:0.6.0 .
 # The folder /var/lib/rakit is all that a node has (`rakit init` makes it): mount one that lasts there, on a disk that flushes.
 
 FROM rust:1.95.0-bookworm AS toolchain

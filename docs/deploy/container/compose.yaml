@@ -1,7 +1,7 @@
 # Three nodes on one machine, to try the image. For a real count each node is on a machine and a disk of its own.
 #
 #   umask 077; openssl rand -base64 18 >admin.password
-#   docker run --rm --user "$(id -u)" --volume "$PWD:/cluster" --workdir /cluster rakit:0.5.0 \
+#   docker run --rm --user "$(id -u)" --volume "$PWD:/cluster" --workdir /cluster rakit:0.6.0 \
 #     init --cluster-dir cluster --nodes 3 --host node-1 --host node-2 --host node-3 --admin-password-file admin.password
 #   chown -R 10001:10001 cluster/node-*
 #   docker compose --file docs/deploy/container/compose.yaml --project-directory . up --detach
@@ -16,7 +16,7 @@
 name: rakit
 
 x-node: &node
-  image: rakit:0.5.0
+  image: rakit:0.6.0
   build:
     context: .
     dockerfile: docs/deploy/container/Dockerfile

@@ -231,7 +231,7 @@ spec:
               app.kubernetes.io/name: rakit
       initContainers:
         - name: prepare
-          image: rakit:0.5.0
+          image: rakit:0.6.0
           command: [bash, /etc/rakit/prepare]
           env: &environment
             - name: RAKIT_NODE_NAME
@@ -264,7 +264,7 @@ spec:
             - {name: invitation, mountPath: /invitation, readOnly: true}
       containers:
         - name: rakit
-          image: rakit:0.5.0
+          image: rakit:0.6.0
           args: [serve, --config, /etc/rakit/rakit.toml]
           env: *environment
           securityContext: *confined

@@ -67,7 +67,11 @@ pub mod work;
 pub use decide::{DecideError, ItemPosition, decide};
 
 /// The newest feature level this build knows. `docs/operating/upgrade.md` lists what each one brings.
-pub const LEVEL_NEWEST: u32 = 10;
+pub const LEVEL_NEWEST: u32 = 11;
+
+/// The lowest feature level at which a node serves: the newest level of the previous release. Entries of lower levels
+/// are still replayed under their own rules, because they are stored data.
+pub const LEVEL_FLOOR: u32 = 10;
 
 /// The range of feature levels that a release supports, for its data and for the clusters it joins.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
