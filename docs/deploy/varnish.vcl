@@ -7,7 +7,7 @@ import directors;
 import std;
 
 # 503 on a node that is drained, removed, quarantined or without data. One without a leader stays: old results are
-# better than none. Releases up to 0.3.0 lack this path: probe `/` until all nodes are upgraded.
+# better than none.
 probe alive {
     .request = "HEAD /readyz HTTP/1.1" "Host: rakit" "Connection: close";
     .interval = 1s;

@@ -11,8 +11,6 @@
 #
 #   docker compose --project-name rakit exec node-1 rakit node drain 1 --ops http://127.0.0.1:8083
 #   docker compose --file docs/deploy/container/compose.yaml --project-directory . up --detach --no-deps --wait node-1
-#
-# A cluster that a release before 0.3.0 made has node-0 to node-2: keep those names here.
 name: rakit
 
 x-node: &node

@@ -181,7 +181,7 @@ metadata:
 spec:
   serviceName: rakit-peers
   replicas: 3
-  # Pods count from 1, like nodes (Kubernetes 1.27 or later). A cluster that has a pod rakit-0 must leave these two lines out.
+  # Pods count from 1, like nodes (Kubernetes 1.27 or later).
   ordinals:
     start: 1
   # All at once: one alone has no majority and would never be ready.

@@ -323,11 +323,7 @@ groups:
           summary: 'The continuous backup is over a minute behind'
           runbook_url: docs/operating/alerts.md#backupbehind
       - alert: BackupOld
-        # Nodes of release 0.3.0 have only the second metric.
-        expr: |-
-          time() - max by (job) (
-            max_over_time(rakit_backup_last_stored_time_seconds[7d]) or max_over_time(rakit_backup_last_offer_time_seconds[7d])
-          ) > 86400
+        expr: time() - max by (job) (max_over_time(rakit_backup_last_stored_time_seconds[7d])) > 86400
         for: 1h
         labels: {severity: warning}
         annotations:
