@@ -8,8 +8,8 @@
 use std::io::Write as _;
 use std::path::Path;
 
-use api_contract::loading::Comparison;
-use api_contract::loading::register::{Register, regions_shape, stations_shape};
+use api_loading::Comparison;
+use api_loading::register::{Register, regions_shape, stations_shape};
 use futures_util::FutureExt as _;
 use node_client::table_file::TableFile;
 use node_import::feed::{Content, Feed, Layout};

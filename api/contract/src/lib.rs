@@ -1,4 +1,4 @@
-//! The HTTP contract of Rakit: routes, request and response shapes, error codes, limits, import tables and a client.
+//! The HTTP contract of Rakit: routes, request and response shapes, error codes, limits and a client.
 //!
 //! The crate contains no server code and reads no state. `openapi.json` is generated from it.
 #![forbid(unsafe_code)]
@@ -12,7 +12,6 @@ pub mod dto;
 pub mod error;
 pub mod labels;
 pub mod limits;
-pub mod loading;
 pub mod media;
 pub mod openapi;
 pub mod routes;

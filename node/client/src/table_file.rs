@@ -58,7 +58,7 @@ impl TableFile {
 
     /// Reads the rows from the start of the file.
     pub fn table(&self, shape: &Shape) -> Result<Table, Failure> {
-        api_contract::loading::open(&self.input, shape).map_err(|fault| self.failure(&fault))
+        api_loading::open(&self.input, shape).map_err(|fault| self.failure(&fault))
     }
 
     /// If the file is a JSON export, returns its metadata field `name`.

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api_contract::loading::register::Register;
+use api_loading::register::Register;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use table::{Column, Shape};
@@ -67,7 +67,7 @@ impl Names {
 
 #[cfg(test)]
 mod tests {
-    use api_contract::loading::Comparison;
+    use api_loading::Comparison;
 
     use super::*;
 

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 
 use api_contract::dto::accounts::Accounts;
 use api_contract::dto::master::{AccountEntry, AccountsBody, Defined};
-use api_contract::loading::Change;
-use api_contract::loading::accounts::{AccountList, AccountRow, is_account, shape};
 use api_contract::routes::OfficerCall;
+use api_loading::Change;
+use api_loading::accounts::{AccountList, AccountRow, is_account, shape};
 use node_client::client::Client;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use api_contract::dto::contests::{Contest, ContestOption};
-use api_contract::loading::candidates_shape;
+use api_loading::candidates_shape;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use serde_json::Value;

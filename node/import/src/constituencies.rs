@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use api_contract::loading::{constituencies_shape, parties_shape};
+use api_loading::{constituencies_shape, parties_shape};
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use table::{Fault, Row, cause, normalised};

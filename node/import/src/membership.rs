@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use api_contract::dto::catalog::CatalogEntry;
-use api_contract::loading::contests::kind_warning;
+use api_loading::contests::kind_warning;
 use node_client::client::Client;
 use node_client::table_file::localised;
 use node_setup::failure::Failure;

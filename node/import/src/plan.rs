@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use api_contract::loading::Comparison;
+use api_loading::Comparison;
 use clap::ValueEnum;
 use tally::ids::ImportId;
 

@@ -8,7 +8,7 @@ use std::io;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-use api_contract::loading::Change;
+use api_loading::Change;
 use node_client::table_file::localised;
 use node_setup::failure::Failure;
 use node_setup::text;

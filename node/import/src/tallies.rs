@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use api_contract::dto::status::Status;
-use api_contract::loading::Change;
+use api_loading::Change;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use indicatif::ProgressBar;
 use node_client::client::Client;

@@ -20,12 +20,37 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ("sms", &["tally"]),
     ("api-contract", &["table", "tally", "texts"]),
     ("api-http", &[]),
+    ("api-loading", &["api-contract", "table", "tally"]),
     ("api-reads", &["api-contract", "api-http", "tally", "texts", "transparency"]),
     (
         "api-site",
-        &["api-contract", "api-http", "api-reads", "sms", "table", "tally", "texts", "tlog", "transparency"],
+        &[
+            "api-contract",
+            "api-http",
+            "api-loading",
+            "api-reads",
+            "sms",
+            "table",
+            "tally",
+            "texts",
+            "tlog",
+            "transparency",
+        ],
     ),
-    ("api-desk", &["api-contract", "api-http", "api-reads", "api-site", "sms", "table", "tally", "texts"]),
+    (
+        "api-desk",
+        &[
+            "api-contract",
+            "api-http",
+            "api-loading",
+            "api-reads",
+            "api-site",
+            "sms",
+            "table",
+            "tally",
+            "texts",
+        ],
+    ),
     (
         "api",
         &[
@@ -43,7 +68,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ),
     // The `node-` and `chaos` crates depend on no crate with pages or routes, so a change there does not rebuild them.
     ("node-setup", &["api-contract", "api-http", "bucket", "tally", "texts"]),
-    ("node-client", &["api-contract", "bucket", "node-setup", "table", "tally"]),
+    ("node-client", &["api-contract", "api-loading", "bucket", "node-setup", "table", "tally"]),
     ("node-verify", &["api-contract", "node-client", "node-setup", "tally", "tlog", "transparency"]),
     (
         "node-publish",
@@ -60,12 +85,13 @@ const MAY_NAME: &[(&str, &[&str])] = &[
         ],
     ),
     ("node-sms", &["api-contract", "api-http", "node-client", "node-setup", "sms", "tally"]),
-    ("node-import", &["api-contract", "node-client", "node-setup", "sms", "table", "tally"]),
+    ("node-import", &["api-contract", "api-loading", "node-client", "node-setup", "sms", "table", "tally"]),
     ("node-demo", &["api-contract", "node-client", "node-import", "node-setup", "tally"]),
     (
         "node-tools",
         &[
             "api-contract",
+            "api-loading",
             "bucket",
             "cluster",
             "node-client",
@@ -89,6 +115,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
             "api",
             "api-contract",
             "api-http",
+            "api-loading",
             "api-reads",
             "api-site",
             "bucket",

@@ -44,7 +44,7 @@ pub fn station_name(station: &Station) -> String {
 }
 
 /// The default name of a station.
-pub(crate) fn numbered_name(kind: StationKind, code: StationCode) -> String {
+pub fn numbered_name(kind: StationKind, code: StationCode) -> String {
     let word = match kind {
         StationKind::Home | StationKind::Special => "TPS",
         StationKind::Tpsln => "TPSLN",

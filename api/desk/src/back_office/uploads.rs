@@ -5,8 +5,8 @@
 use std::io::Read as _;
 
 use api_contract::limits::BULK_BYTES_MAX;
-use api_contract::loading::accounts::{self, AccountList};
-use api_contract::loading::register::{Register, regions_shape, stations_shape};
+use api_loading::accounts::{self, AccountList};
+use api_loading::register::{Register, regions_shape, stations_shape};
 use bytes::Bytes;
 use table::{Fault, Input, Row, Shape, cause};
 use tally::units::to_u64;
@@ -63,7 +63,7 @@ fn rows(
     shape: &Shape,
     mut add: impl FnMut(&Row) -> Result<bool, Fault>,
 ) -> Result<(), Failure> {
-    let table = input.into_rows().and_then(|input| api_contract::loading::open(&input, shape));
+    let table = input.into_rows().and_then(|input| api_loading::open(&input, shape));
     let mut table = table.map_err(|fault| failure([fault]))?.peekable();
     if table.peek().is_none() {
         return Err(Failure::bad_request("Berkas tidak berisi baris data."));

@@ -4,7 +4,7 @@ use api_contract::client::Call;
 use api_contract::dto::accounts::{AccountEntry, AccountPatch, Accounts};
 use api_contract::dto::regions::RegionPage;
 use api_contract::dto::stations::StationPage;
-use api_contract::loading::Change;
+use api_loading::Change;
 use http::Method;
 use node_client::client::CallError;
 use node_setup::failure::Failure;

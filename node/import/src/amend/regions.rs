@@ -9,7 +9,7 @@ use api_contract::dto::amendments::AmendmentEntry;
 use api_contract::dto::catalog::CatalogPage;
 use api_contract::dto::master::{Defined, RegionEntry, RegionsBody};
 use api_contract::dto::regions::{RegionChild, RegionPage};
-use api_contract::loading::Change;
+use api_loading::Change;
 use indicatif::ProgressBar;
 use node_setup::failure::Failure;
 use node_setup::text;

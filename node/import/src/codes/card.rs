@@ -3,7 +3,7 @@
 //! Invariant: a card leads to the app that takes its role's code.
 
 use api_contract::dto::session::App;
-use api_contract::loading::accounts::AccountRow;
+use api_loading::accounts::AccountRow;
 use tally::account::{Role, Scope};
 use tally::region::Level;
 

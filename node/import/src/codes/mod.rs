@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use api_contract::dto::session::App;
-use api_contract::loading::accounts::AccountRow;
+use api_loading::accounts::AccountRow;
 use indicatif::ProgressBar;
 use node_setup::durable::{self, Access};
 use node_setup::failure::Failure;

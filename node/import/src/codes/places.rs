@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api_contract::dto::regions::{RegionChild, RegionPage};
-use api_contract::loading::accounts::AccountRow;
+use api_loading::accounts::AccountRow;
 use node_client::client::Client;
 use node_setup::failure::Failure;
 use tally::account::Scope;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use api_contract::credentials::code;
 use api_contract::dto::accounts::{AccountEntry, Accounts};
 use api_contract::dto::sms::OwnSms;
-use api_contract::loading::accounts::AccountRow;
+use api_loading::accounts::AccountRow;
 use node_client::client::Client;
 use node_setup::failure::Failure;
 use tally::account::Role;

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api_contract::loading::repeated;
+use api_loading::repeated;
 use table::{Fault, Row, cause};
 use tally::form::{Ballots, Form, People, Turnout};
 use tally::region::StationCode;
@@ -37,7 +37,7 @@ pub struct Entry {
     pub content: Content,
 }
 
-/// The number in each box, in the order of `api_contract::loading::boxes`.
+/// The number in each box, in the order of `api_loading::boxes`.
 type Counts = Vec<Option<u32>>;
 
 #[derive(Clone, Copy)]

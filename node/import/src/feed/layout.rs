@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api_contract::dto::form::COUNT_MAX;
-use api_contract::loading::boxes::{self, BoxColumn, LEADING_BOXES};
+use api_loading::boxes::{self, BoxColumn, LEADING_BOXES};
 use node_client::table_file::{TableFile, localised};
 use node_setup::failure::Failure;
 use node_setup::text;

@@ -7,7 +7,7 @@ use std::hash::{BuildHasher as _, RandomState};
 
 use api_contract::dto::regions::{RegionChild, RegionPage};
 use api_contract::dto::status::Status;
-use api_contract::loading::register::station_code;
+use api_loading::register::station_code;
 use futures_util::stream::{self, StreamExt as _};
 use node_client::client::Client;
 use node_setup::failure::Failure;

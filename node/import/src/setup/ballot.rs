@@ -1,7 +1,7 @@
 //! The table of candidate pairs, and the contest that it defines.
 
 use api_contract::dto::contests::Contest;
-use api_contract::loading::profile_columns;
+use api_loading::profile_columns;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use table::{Column, Fault, Header, Shape, cause, cell, normalised};

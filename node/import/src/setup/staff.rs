@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use api_contract::loading::accounts::AccountRow;
+use api_loading::accounts::AccountRow;
 use tally::account::{Role, Scope};
 use tally::region::{RegionCode, StationCode};
 

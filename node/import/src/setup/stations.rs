@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use api_contract::loading::register::Register;
+use api_loading::register::Register;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use table::{Column, Fault, Row, Shape, cause, cell};

@@ -14,7 +14,7 @@ use api_contract::dto::form::Form;
 use api_contract::dto::imports::IMPORT_HEADER;
 use api_contract::dto::outcome::Moved;
 use api_contract::dto::steps::StepBody;
-use api_contract::loading::Change;
+use api_loading::Change;
 use http::{Method, StatusCode};
 use node_client::client::{CallError, Client};
 use node_client::translations;

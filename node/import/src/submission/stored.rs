@@ -7,7 +7,7 @@
 use api_contract::dto::batch::BatchItem;
 use api_contract::dto::form::Form;
 use api_contract::dto::stations::{HistoryEntry, TallyPage};
-use api_contract::loading::Change;
+use api_loading::Change;
 use node_setup::failure::Failure;
 use table::{Cause, cause};
 use tally::station::CountKind;

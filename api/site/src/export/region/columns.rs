@@ -4,7 +4,7 @@
 //! recount), so that an import can check both for each row. An unknown value is an empty cell, never zero.
 
 use api_contract::dto::text::station_name;
-use api_contract::loading::boxes;
+use api_loading::boxes;
 use tally::contest::Contest;
 use tally::form::{Ballots, Form, People};
 use tally::region::Level;

@@ -91,9 +91,8 @@ fn station_rows_in_csv_add_up_to_the_region_totals() {
 #[test]
 fn all_table_formats_contain_the_same_numbers() {
     let country = country();
-    let shape = api_contract::loading::boxes::shape(
-        &country.local().unwrap().contest(&ppwp()).unwrap().unwrap().options,
-    );
+    let shape =
+        api_loading::boxes::shape(&country.local().unwrap().contest(&ppwp()).unwrap().unwrap().options);
     let read = |format| -> Vec<(String, Vec<Option<u32>>)> {
         let input =
             table::Input::of_bytes(file(&country, "0", format, false), 1 << 20).unwrap().into_rows().unwrap();

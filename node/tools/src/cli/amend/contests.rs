@@ -6,7 +6,7 @@ use api_contract::dto::amendments::AmendmentEntry;
 use api_contract::dto::catalog::ContestPage;
 use api_contract::dto::contests::Contest;
 use api_contract::dto::seats::{MissingSeats, SeatsPage};
-use api_contract::loading::contests::{check_numbers, kind_warning};
+use api_loading::contests::{check_numbers, kind_warning};
 use clap::{Args, Subcommand};
 use node_client::operator::block_on;
 use node_client::output::Output;

@@ -7,7 +7,7 @@ use api_contract::ballot::ballot;
 use api_contract::dto::amendments::{AMENDMENTS_MAX, AmendmentEntry};
 use api_contract::dto::catalog::{CatalogPage, ContestPage};
 use api_contract::dto::master::Defined;
-use api_contract::loading::Change;
+use api_loading::Change;
 use clap::Args;
 use node_client::output::Output;
 use node_import::amend::Amender;

@@ -6,7 +6,7 @@ use api_contract::conditions::{address_fault, card_warning};
 use api_contract::dto::master::Defined;
 use api_contract::dto::session::Account;
 use api_contract::dto::status::Status;
-use api_contract::loading::accounts::{AccountList, AccountRow, shape};
+use api_loading::accounts::{AccountList, AccountRow, shape};
 use clap::Args;
 use node_client::client::Client;
 use node_client::output::{Output, progress};

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use api_contract::dto::master::Defined;
-use api_contract::loading::register::{Register, regions_shape, stations_shape};
+use api_loading::register::{Register, regions_shape, stations_shape};
 use clap::Args;
 use node_client::output::{Output, progress};
 use node_import::mapping::Mapping;

@@ -2,7 +2,7 @@
 //!
 //! Invariant: once an import has begun to store data, it prints its summary even if it fails.
 
-use api_contract::loading::Change;
+use api_loading::Change;
 use node_client::output::Output;
 use node_import::rejects::Rejects;
 use node_setup::failure::Failure;

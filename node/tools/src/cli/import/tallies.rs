@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use api_contract::dto::master::Defined;
 use api_contract::dto::status::Status;
-use api_contract::loading::Comparison;
+use api_loading::Comparison;
 use clap::{Args, ValueEnum};
 use node_client::client::Client;
 use node_client::output::{Output, progress};

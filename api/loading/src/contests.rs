@@ -1,11 +1,10 @@
 //! Checks of a contest that is loaded from a file, beyond those of the API.
 
+use api_contract::ballot::ballot;
+use api_contract::dto::contests::{known_kind, known_kinds};
 use table::{Cause, cause};
 use tally::contest::{Contest, ContestOption};
 use tally::election::Kind;
-
-use crate::ballot::ballot;
-use crate::dto::contests::{known_kind, known_kinds};
 
 /// Refuses two options with one ballot number. Candidates on the lists of different parties may share a number.
 pub fn check_numbers(contest: &Contest) -> Result<(), Cause> {

@@ -45,26 +45,26 @@ pub fn stations_shape() -> Shape {
 }
 
 #[derive(Debug)]
-pub(super) struct RegionRow {
-    pub(super) line: u64,
-    pub(super) name: String,
+pub(crate) struct RegionRow {
+    pub(crate) line: u64,
+    pub(crate) name: String,
     /// Whether an already stored region is renamed to `name`. False if `name` was taken from a station's row.
-    pub(super) renames: bool,
+    pub(crate) renames: bool,
 }
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub(super) struct StationRow {
-    pub(super) line: u64,
-    pub(super) kind: Option<StationKind>,
-    pub(super) name: Option<Box<str>>,
-    pub(super) registered: Option<u32>,
+pub(crate) struct StationRow {
+    pub(crate) line: u64,
+    pub(crate) kind: Option<StationKind>,
+    pub(crate) name: Option<Box<str>>,
+    pub(crate) registered: Option<u32>,
 }
 
 /// The regions and stations that are listed in a file.
 #[derive(Debug, Default)]
 pub struct Register {
-    pub(super) regions: BTreeMap<RegionCode, RegionRow>,
-    pub(super) stations: BTreeMap<StationCode, StationRow>,
+    pub(crate) regions: BTreeMap<RegionCode, RegionRow>,
+    pub(crate) stations: BTreeMap<StationCode, StationRow>,
 }
 
 /// The station code in the first column of a row. The outer error means that a spreadsheet rounded the code; the inner

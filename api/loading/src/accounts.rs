@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use api_contract::dto::master::AccountEntry;
+use api_contract::limits::PASSWORD_BYTES_MAX;
+use api_contract::words;
 use table::{Column, Fault, Row, Shape, cause};
 use tally::account::{Role, Scope, username_allowed};
-
-use crate::dto::master::AccountEntry;
-use crate::limits::PASSWORD_BYTES_MAX;
-use crate::words;
 
 /// The columns of an imported table of accounts. Their Indonesian names match the account list in the back office. The
 /// `Kata sandi` (password) column of that list is ignored, because it only shows whether a password is set.

@@ -1,6 +1,7 @@
 //! The tables that operators import: their columns, and the conversion of their rows to master data.
 //!
 //! Invariant: `rakit import` and the back office read a file through these functions, so both accept the same files.
+#![forbid(unsafe_code)]
 
 pub mod accounts;
 pub mod boxes;

@@ -4,6 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api_contract::dto::master::{Defined, RegionEntry, RegionsBody, StationEntry};
+use api_contract::dto::regions::{RegionChild, RegionPage, StationLine};
+use api_contract::dto::text::numbered_name;
+use api_contract::error::ProblemBody;
 use futures_util::stream::{self, StreamExt as _};
 use serde::Serialize;
 use table::{Cause, cause};
@@ -11,11 +15,7 @@ use tally::region::{Level, RegionCode, StationCode};
 use tally::station::StationKind;
 use tally::units;
 
-use super::register::{Register, StationRow};
-use crate::dto::master::{Defined, RegionEntry, RegionsBody, StationEntry};
-use crate::dto::regions::{RegionChild, RegionPage, StationLine};
-use crate::dto::text::numbered_name;
-use crate::error::ProblemBody;
+use crate::register::{Register, StationRow};
 
 const READS_AT_ONCE: usize = 16;
 /// Maximum number of entries per request. With this many, the body stays below its size limit even with the longest

@@ -1,9 +1,8 @@
 //! The boxes of a form as columns. Exports write these names, and `rakit import tallies` reads them.
 
+use api_contract::ballot::ballot;
 use table::{Column, Shape};
 use tally::contest::ContestOption;
-
-use crate::ballot::ballot;
 
 #[derive(Clone, Debug)]
 pub struct BoxColumn {
