@@ -24,13 +24,12 @@ use tally::contest::Contest;
 use tally::contest_changes::contest_changes;
 use tally::ids::ContestId;
 
-use super::amend::Amender;
 use super::contest_checks::{as_stored, validate};
 use super::contest_corrections::{Correction, Marks, OptionKey, VotesFollow, correction};
 use super::contest_matching::numbers;
 use super::contest_names::renewed_name;
 use super::contests::Spool;
-use super::writer::{Pass, Writer};
+use super::writer::Writer;
 
 /// Contests are sent in parts, one request each. A part is sent once it reaches this many bytes.
 const PART_BYTES: usize = 512 * 1024;
@@ -85,9 +84,6 @@ impl<'r> ContestPlan<'r> {
         key: OptionKey,
         corrections: Option<Corrections<'r>>,
     ) -> Result<Self, Failure> {
-        if let Some(Corrections { reason, .. }) = corrections {
-            Amender::new(client, reason).await?;
-        }
         file.check_regions(client).await?;
         let (new, corrected) = (file.empty_like()?, file.empty_like()?);
         let (marked, changes, warnings) = Default::default();
@@ -195,7 +191,6 @@ impl<'r> ContestPlan<'r> {
     pub async fn send(&self, writer: Writer<'_>, progress: &ProgressBar) -> Result<Defined, Failure> {
         let mut defined = Defined { unchanged: self.unchanged, ..Defined::default() };
         let reason = self.corrections.map_or("", |corrections| corrections.reason);
-        // These come first, because a node of an earlier release refuses them.
         for marked in &self.marked {
             marked.send(writer, reason).await?;
             defined.changed += 1;
@@ -234,16 +229,7 @@ impl MarkedCorrection {
             });
         }
         let body = AmendmentsBody { reason: reason.to_owned(), amendments };
-        writer.define(OfficerCall::AmendMasterData, &body).await.map(drop).map_err(|mut failure| {
-            let id = contest();
-            failure.text.extend((writer.pass == Pass::Store).then(|| {
-                text!(
-                    "; periksa siapa yang dibatalkan di {id}. Memindahkan pembatalan perlu simpul dengan rilis 0.5.0",
-                    "; check who is disqualified in {id}. Moving a disqualification needs a node of release 0.5.0"
-                )
-            }));
-            failure
-        })
+        writer.define(OfficerCall::AmendMasterData, &body).await.map(drop)
     }
 }
 

@@ -7,7 +7,6 @@ use std::fs::File;
 use std::io::{BufRead as _, BufReader, Seek as _, Write as _};
 
 use api_contract::dto::catalog::{CatalogEntry, CatalogPage, ContestPage};
-use api_contract::dto::contests;
 use node_client::client::Client;
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -122,15 +121,15 @@ impl Spool {
     }
 }
 
-/// Lists all stored contests without their options. The list is empty if the cluster runs a release before 0.3.0.
+/// Lists all stored contests without their options.
 pub async fn catalog(client: &Client) -> Result<Vec<CatalogEntry>, Failure> {
     let (mut entries, mut next) = (Vec::new(), String::new());
-    while let Some(page) = client.find::<CatalogPage>(&format!("/api/v1/catalog/0?limit=1000{next}")).await? {
-        entries.extend(page.value.contests);
-        let Some(after) = page.value.next else { break };
+    loop {
+        let page = client.get::<CatalogPage>(&format!("/api/v1/catalog/0?limit=1000{next}")).await?.value;
+        entries.extend(page.contests);
+        let Some(after) = page.next else { return Ok(entries) };
         next = format!("&next={after}");
     }
-    Ok(entries)
 }
 
 pub async fn stored(client: &Client, id: &str) -> Result<Contest, Failure> {
@@ -141,13 +140,8 @@ pub async fn stored(client: &Client, id: &str) -> Result<Contest, Failure> {
         ))
     };
     let path = format!("/api/v1/contests/{}", ContestId::parse(id).ok_or_else(missing)?);
-    let contest = if let Some(page) = client.find::<ContestPage>(&path).await? {
-        // The identifier may belong to a whole election rather than a contest. An election accepts no forms.
-        (page.value.election.as_deref() != Some(id)).then_some(page.value.contest)
-    } else {
-        // Releases before 0.3.0 serve only the list of all contests.
-        let all = client.get::<contests::Contests>("/api/v1/contests").await?;
-        all.value.contests.into_iter().find(|contest| contest.id == id)
-    };
-    as_stored(&contest.ok_or_else(missing)?)
+    let page = client.find::<ContestPage>(&path).await?.map(|page| page.value);
+    // The identifier may belong to a whole election rather than a contest. An election accepts no forms.
+    let page = page.filter(|page| page.election.as_deref() != Some(id)).ok_or_else(missing)?;
+    as_stored(&page.contest)
 }

@@ -7,7 +7,6 @@ use api_contract::client::Call;
 use api_contract::dto::attachments::Uploaded;
 use api_contract::dto::master::Defined;
 use api_contract::dto::organiser::{OrganiserBody, OrganiserPage};
-use api_contract::dto::status::Status;
 use api_contract::limits::UPLOAD_BYTES_MAX;
 use api_contract::routes::OfficerCall;
 use http::Method;
@@ -16,7 +15,6 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use table::{Cause, cause};
 use tally::attachment::MediaType;
-use tally::organiser::ORGANISER_LEVEL;
 use tally::units::to_u64;
 
 use crate::writer::request;
@@ -52,7 +50,6 @@ impl Change {
         if *self == Self::default() {
             return Ok(Defined::default());
         }
-        require_level(client).await?;
         let logo = match self.logo.as_deref() {
             None => None,
             Some([]) => Some(String::new()),
@@ -63,10 +60,9 @@ impl Change {
     }
 }
 
-/// The organiser, and its logo as a square PNG without transparency. A node before release 0.5.0 has neither.
+/// The organiser, and its logo as a square PNG without transparency.
 pub async fn read(client: &Client) -> Result<(OrganiserPage, Option<Vec<u8>>), Failure> {
-    let page = client.find::<OrganiserPage>("/api/v1/organiser?consistency=linearizable").await?;
-    let page = page.map(|page| page.value).unwrap_or_default();
+    let page = client.get::<OrganiserPage>("/api/v1/organiser?consistency=linearizable").await?.value;
     let Some(path) = &page.logo else { return Ok((page, None)) };
     let logo = client.download(&Call::new(Method::GET, path)).await?;
     Ok((page, Some(logo)))
@@ -116,15 +112,4 @@ pub(crate) async fn upload(client: &Client, name: &str, image: Vec<u8>) -> Resul
         failure
     };
     Ok(client.call::<Uploaded>(&call).await.map_err(named)?.value.sha256)
-}
-
-pub(crate) async fn require_level(client: &Client) -> Result<(), Failure> {
-    let level = client.get::<Status>("/api/v1/status").await?.value.level;
-    if level >= ORGANISER_LEVEL {
-        return Ok(());
-    }
-    Err(Failure::precondition(text!(
-        "penyelenggara, nama singkat, dan foto calon perlu tingkat fitur {ORGANISER_LEVEL}, klaster masih di {level}; naikkan dengan `rakit level raise`",
-        "an organiser, short names and portraits need feature level {ORGANISER_LEVEL}, and the cluster is at {level}; raise it with `rakit level raise`"
-    )))
 }

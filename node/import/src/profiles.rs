@@ -19,7 +19,7 @@ use tally::contest::same_name;
 use tally::organiser::{PROFILES_MAX, SHORT_NAME_BYTES_MAX};
 
 use crate::constituencies::{BALLOT_NUMBER_MAX, ConstituencyEntry, number};
-use crate::organiser::{read_image, require_level, upload};
+use crate::organiser::{read_image, upload};
 use crate::writer::request;
 
 const SHORT_NAME: &str = "nama_singkat";
@@ -150,11 +150,6 @@ impl Profiles {
             }
         }
         Ok(())
-    }
-
-    /// Fails if the cluster cannot store these profiles. Call it before the first write.
-    pub async fn check_level(&self, client: &Client) -> Result<(), Failure> {
-        if self.is_empty() { Ok(()) } else { require_level(client).await }
     }
 
     /// Uploads the portraits and stores the profiles. The contests must be stored already.

@@ -94,7 +94,7 @@ pub async fn load(
     defined: &mut Defined,
     progress: &ProgressBar,
 ) -> Result<(), Failure> {
-    for writer in Writer::passes(client, dry_run).await? {
+    for writer in Writer::passes(client, dry_run) {
         let mut counts = Defined { unchanged: comparison.counts.unchanged, ..Defined::default() };
         progress.set_position(0);
         let result = send(writer, comparison, &mut counts, progress).await;

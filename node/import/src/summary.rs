@@ -37,7 +37,7 @@ pub struct RuleCounts {
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Summary {
-    /// The identifier for `rakit import undo`. A dry run has none, and so has an import below feature level 10.
+    /// The identifier for `rakit import undo`. A dry run has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub import: Option<String>,
     pub read: u64,

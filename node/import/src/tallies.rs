@@ -11,7 +11,6 @@ use indicatif::ProgressBar;
 use node_client::client::Client;
 use node_setup::failure::Failure;
 use tally::contest::Contest;
-use tally::form::LONE_TOTAL_LEVEL;
 use tally::region::StationCode;
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -62,10 +61,6 @@ pub struct Import<'i> {
     pub summary: Summary,
     /// The boxes that were changed by corrections. Only the first `CHANGES_MAX` are kept.
     pub changes: Vec<Change>,
-    /// Number of forms in the file that have a lone total.
-    pub lone_totals: u64,
-    /// Whether the cluster's feature level allows lone totals. If not, the forms are sent without them.
-    pub keeps_lone_totals: bool,
     rejects: &'i mut Rejects,
     /// Counts the forms that have an outcome.
     progress: &'i ProgressBar,
@@ -79,16 +74,7 @@ pub struct Import<'i> {
 impl<'i> Import<'i> {
     pub fn new(rejects: &'i mut Rejects, progress: &'i ProgressBar) -> Self {
         let (summary, changes, stored, repeated) = Default::default();
-        Self {
-            summary,
-            changes,
-            lone_totals: 0,
-            keeps_lone_totals: false,
-            rejects,
-            progress,
-            stored,
-            repeated,
-        }
+        Self { summary, changes, rejects, progress, stored, repeated }
     }
 
     /// Sends all forms of a file.
@@ -101,7 +87,6 @@ impl<'i> Import<'i> {
     ) -> Result<(), Failure> {
         let layout = feed.layout;
         let status = client.get::<Status>("/api/v1/status?consistency=linearizable").await?;
-        self.keeps_lone_totals = status.value.level >= LONE_TOTAL_LEVEL;
         let keys = Uuid::new_v5(&Uuid::NAMESPACE_URL, format!("rakit://{}", status.value.cluster).as_bytes());
         let sender =
             &Sender { client, plan, contest, layout, keys, before: status.index.unwrap_or_default() };
@@ -144,11 +129,7 @@ impl<'i> Import<'i> {
         while batch.len() < size {
             let Some(Entry { rows, content }) = entries.next().transpose()? else { return Ok(false) };
             let (code, rule, fault) = match content {
-                Content::Form(station, mut form) => {
-                    self.lone_totals += u64::from(form.has_lone_total());
-                    if !self.keeps_lone_totals {
-                        (form.registered_total, form.turnout_total) = (None, None);
-                    }
+                Content::Form(station, form) => {
                     batch.push(sender.submission(rows, station, &form));
                     continue;
                 }

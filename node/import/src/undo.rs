@@ -7,22 +7,19 @@ use api_contract::dto::status::Status;
 use indicatif::ProgressBar;
 use node_client::client::Client;
 use node_setup::failure::Failure;
-use node_setup::text;
 use serde::Serialize;
 use tally::ids::ImportId;
-use tally::station::IMPORT_LEVEL;
 use uuid::Uuid;
 
 /// Forms of one request: as many as in one batch of an import.
 const PAGE_FORMS: usize = 500;
 const STATUS_PATH: &str = "/api/v1/status?consistency=linearizable";
 
-/// A random identifier for a new import; `None` if the cluster's feature level is too low to record it.
-pub async fn new_id(client: &Client) -> Result<Option<ImportId>, Failure> {
-    let level = client.get::<Status>(STATUS_PATH).await?.value.level;
+/// A random identifier for a new import.
+pub fn new_id() -> ImportId {
     // Each half of a UUID has a few fixed bits, in other places.
     let (high, low) = Uuid::new_v4().as_u64_pair();
-    Ok((level >= IMPORT_LEVEL).then(|| ImportId((high ^ low).to_be_bytes())))
+    ImportId((high ^ low).to_be_bytes())
 }
 
 /// What an undo has done, or would do. `forms` is the sum of the other counts and of the length of `left`.
@@ -52,16 +49,9 @@ pub struct Undo<'u> {
 }
 
 impl<'u> Undo<'u> {
-    /// Checks that the cluster can undo imports. Without a `reason`, the run stores nothing.
+    /// Without a `reason`, the run stores nothing.
     pub async fn new(client: &'u Client, import: ImportId, reason: Option<String>) -> Result<Self, Failure> {
         let status = client.get::<Status>(STATUS_PATH).await?;
-        let level = status.value.level;
-        if level < IMPORT_LEVEL {
-            return Err(Failure::precondition(text!(
-                "pembatalan impor perlu tingkat fitur {IMPORT_LEVEL}, dan klaster ini di tingkat {level}. Impor di bawah tingkat itu tidak tercatat; perbaiki dengan `rakit import tallies --corrections`",
-                "undoing an import needs feature level {IMPORT_LEVEL}, and this cluster is at {level}. Imports below that level are not recorded; repair them with `rakit import tallies --corrections`"
-            )));
-        }
         let body = reason.map(|reason| UndoBody { reason });
         Ok(Self { client, import, body, before: status.index.unwrap_or_default() })
     }

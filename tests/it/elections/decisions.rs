@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
-use tests::{releases, wait};
+use tests::wait;
 
-use super::{BANDUNG, counted, counted_on, example};
+use super::{BANDUNG, counted, example};
 
 async fn read(cluster: &Cluster, path: &str) -> Value {
     cluster.public(0, &format!("/api/v1/{path}?consistency=linearizable")).await.expect_status(200).json()
@@ -25,14 +25,8 @@ async fn verify(cluster: &Cluster, site: &str) -> kit::command::CommandOutput {
 }
 
 #[tokio::test]
-#[ignore = "needs an earlier release"]
 async fn seat_estimate_changes_after_a_revote_and_a_disqualification() {
-    let release = releases::newest_below(9);
-    let mut cluster = Cluster::empty_at(8).await;
-    cluster.terminate(2).await;
-    cluster.start_as(2, &release.program());
-    cluster.ready(2).await;
-    let mut cluster = counted_on(cluster).await;
+    let mut cluster = counted().await;
     cluster.rakit_json(&["import", "seats", &example("dapil.csv")]).await.expect_code(0);
     assert_eq!(seats(&cluster).await, [9, 7, 0]);
 
@@ -44,12 +38,6 @@ async fn seat_estimate_changes_after_a_revote_and_a_disqualification() {
     // In the other, they win 5, 3 and 1 seats with 110, 75 and 15 votes.
     assert_eq!(seats(&cluster).await, [7, 7, 2]);
     let disqualify = "contests disqualify pdpr --number 2 --region 0 --reason LADK";
-    assert!(run(&cluster, disqualify, 5).await.stderr.contains("level"));
-    cluster.equal_state().await;
-
-    cluster.terminate(2).await;
-    cluster.restart(2).await;
-    cluster.raise_level_fully().await;
     assert_eq!(run(&cluster, disqualify, 0).await.json()["changed"], 2);
     // Party 2 is disqualified, so parties 1 and 3 share the seats. They win 4 and 3 seats in one constituency (50 and
     // 40 votes), and 8 and 1 seats in the other (110 and 15 votes).

@@ -1,12 +1,11 @@
 //! The public pages and data of an election.
 
 use serde_json::json;
-use tests::cluster::Cluster;
 use tests::program::run;
 use tests::releases;
 use tokio::process::Command;
 
-use super::{counted, counted_on, example, report};
+use super::{counted, example, report};
 
 #[tokio::test]
 #[ignore = "needs Python"]
@@ -72,7 +71,7 @@ async fn new_form_refreshes_election_and_station_pages() {
 
 #[tokio::test]
 async fn seats_are_estimated_only_while_enabled() {
-    let cluster = counted_on(Cluster::empty_at(2).await).await;
+    let cluster = counted().await;
     let table = example("dapil.csv");
     let import =
         async |more: &[&str]| cluster.rakit_json(&[&["import", "seats", &table], more].concat()).await;
@@ -81,10 +80,6 @@ async fn seats_are_estimated_only_while_enabled() {
         let page = estimate().await.expect_status(200).json();
         [0, 1, 2].map(|party| page["parties"][party]["seats"].as_u64().unwrap())
     };
-    import(&[]).await.expect_code(5);
-    let plan = json!({"election": "pdpr", "threshold_basis_points": 0, "seats": {"pdpr-3201": 3}});
-    cluster.admin(0).await.post("/api/v1/master/seats", &plan).await.expect_status(400);
-    cluster.raise_level(3).await;
     estimate().await.expect_status(404);
     import(&[]).await.expect_code(0);
     // In one constituency, 120 and 80 votes win 4 and 3 seats. In the other, 110 and 75 votes win 5 and 4 seats.

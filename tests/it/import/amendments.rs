@@ -5,8 +5,7 @@ use kit::country::{contests_json, regions_csv};
 use kit::form;
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
-use tests::program::path_of;
-use tests::{releases, wait};
+use tests::wait;
 
 use super::{HEADER, load, read, row};
 
@@ -51,25 +50,15 @@ async fn correct(cluster: &Cluster, contests: &Value) -> CommandOutput {
     load(cluster, "contests", &contests.to_string(), &["--corrections", "--reason", "salah ketik"]).await
 }
 
-/// Starts a cluster in which one node runs the previous release. Then upgrades that node and raises the feature level.
-async fn upgraded_cluster() -> Cluster {
-    let mut cluster = Cluster::empty_at(1).await;
-    cluster.kill(2).await;
-    cluster.start_as(2, &releases::newest().program());
-    cluster.ready(2).await;
+async fn prepared_cluster() -> Cluster {
+    let cluster = Cluster::empty().await;
     cluster.load(&VILLAGES).await;
     for voters in [300, 20] {
         load(&cluster, "stations", &format!("code,registered\n{HELD},{voters}\n"), &[]).await.expect_code(0);
     }
     let accounts = "username,password,role,scope\nkpps,rahasia-sekali-1,officer,3101011002001\n";
     load(&cluster, "accounts", accounts, &[]).await.expect_code(0);
-    cluster.raise_level(2).await;
-    amend(&cluster, "rehearsal begin").await.expect_code(5);
     cluster.equal_state().await;
-    cluster.kill(2).await;
-    cluster.start_as(2, &path_of("rakit"));
-    cluster.ready(2).await;
-    cluster.raise_level(4).await;
     cluster
 }
 
@@ -102,9 +91,8 @@ async fn rehearse(cluster: &Cluster) {
 }
 
 #[tokio::test]
-#[ignore = "needs an earlier release"]
 async fn master_data_can_be_amended_after_forms_are_counted() {
-    let cluster = upgraded_cluster().await;
+    let cluster = prepared_cluster().await;
     rehearse(&cluster).await;
     load(&cluster, "tallies", &forms(), &[]).await.expect_code(0);
     assert_eq!(counted(&cluster, "0").await, json!([1_001, 1_000, 1, 99_900]));

@@ -21,15 +21,11 @@ fn chain(first: u32, moves: u32) -> impl Iterator<Item = Value> {
 }
 
 #[tokio::test]
-async fn chain_of_moves_is_refused_below_level_10_and_spread_over_entries_from_then_on() {
-    let cluster = Cluster::empty_at(9).await;
+async fn chain_of_moves_is_spread_over_entries() {
+    let cluster = Cluster::empty().await;
     cluster.load(&[(VILLAGE, 1)]).await;
     let (admin, station) = (cluster.admin((cluster.leader().await + 1) % 3).await, format!("{VILLAGE}001"));
     admin.report(&station, [30, 20, 10], 1).await;
-    let refused = amend(&admin, chain(1, 2)).await.expect_status(400).json();
-    assert_eq!(refused["errors"][0]["pointer"], "/amendments/1", "{refused}");
-
-    cluster.raise_level_fully().await;
     amend(&admin, chain(1, 11)).await.expect_status(400);
     let pair =
         ["withdraw_station", "restore_station"].map(|action| json!({"action": action, "station": station}));

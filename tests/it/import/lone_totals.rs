@@ -120,22 +120,3 @@ async fn lone_total_beside_its_part_is_refused() {
     }
     assert_eq!(station(&cluster, 0).await["form"], Value::Null);
 }
-
-#[tokio::test]
-async fn import_below_feature_level_10_names_the_totals_that_it_leaves_out() {
-    let cluster = Cluster::with_register_at(9).await;
-    let mut lone = form::of_votes([50, 30, 15], 5);
-    lone["registered"] = Value::Null;
-    lone["registered_total"] = json!(250);
-    let answer = cluster.admin(1).await.put(&stations()[2], 0, &form::body(&lone)).await;
-    assert!(answer.text.contains("level_too_low"), "{}", answer.text);
-
-    let first = load(&cluster, "tallies", &table(), &[]).await.expect_code(0);
-    assert!(first.stderr.contains("2 forms") && first.stderr.contains("level 10"), "{first:?}");
-    assert_eq!(voters(&cluster, 0).await, json!([null, null, null, null]));
-    cluster.raise_level(10).await;
-    let second = load(&cluster, "tallies", &table(), &["--corrections"]).await.expect_code(0);
-    assert!(!second.stderr.contains("level 10") && second.stderr.contains("need Rakit 0.5.0"), "{second:?}");
-    assert_eq!(voters(&cluster, 0).await, json!([null, 280, null, 185]));
-    cluster.equal_state().await;
-}

@@ -22,7 +22,6 @@ async fn verify(cluster: &Cluster, forms: usize) {
 #[tokio::test]
 async fn outlets_name_held_forms_bases_and_notices() {
     let (cluster, codes) = (Cluster::with_register().await, stations());
-    cluster.raise_level_fully().await;
     let cells = ["120,60,15,,,", "120,60,15,195,5,200", "0,0,0,,,"];
     let rows: Vec<String> = codes.iter().zip(cells).map(|(code, cells)| format!("{code},{cells}")).collect();
     let table = format!(

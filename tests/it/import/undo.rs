@@ -102,16 +102,15 @@ async fn fsck(cluster: &Cluster) {
     rakit(["fsck", text(&cluster.nodes()[0].dir.join("data"))]).await.expect_code(0);
 }
 
-async fn newest_single() -> Cluster {
+async fn small_cluster() -> Cluster {
     let cluster = Cluster::single().await;
     cluster.load(&[("3101011001", 7), ("3101011002", 1)]).await;
-    cluster.raise_level_fully().await;
     cluster
 }
 
 #[tokio::test]
 async fn undo_restores_corrected_forms_and_lets_officers_report_again() {
-    let (cluster, stations) = (newest_single().await, stations());
+    let (cluster, stations) = (small_cluster().await, stations());
     let admin = cluster.admin(0).await;
     let site = cluster.folder().join("site");
     let mut repeated = form::body(&form::of_votes([90, 60, 20], 2));
@@ -174,7 +173,7 @@ async fn undo_restores_corrected_forms_and_lets_officers_report_again() {
 
 #[tokio::test]
 async fn undo_lists_the_forms_that_it_leaves_alone() {
-    let (cluster, stations) = (newest_single().await, stations());
+    let (cluster, stations) = (small_cluster().await, stations());
     let admin = cluster.admin(0).await;
     let id = import(&cluster, &table(&stations[..5], |number| [100 + number, 50, 20]), &[]).await;
     admin.put(&stations[0], 1, &form::body(&form::of_votes([99, 50, 20], 1))).await.expect_status(200);
@@ -208,7 +207,7 @@ async fn undo_lists_the_forms_that_it_leaves_alone() {
 
 #[tokio::test]
 async fn undo_covers_a_form_that_the_import_released() {
-    let (cluster, stations) = (newest_single().await, stations());
+    let (cluster, stations) = (small_cluster().await, stations());
     let held = format!("{VOTES},state\n{},280,20,10,reported\n", stations[0]);
     let output = load(&cluster, "tallies", &held, &["--confirm"]).await.expect_code(0).json();
     let page = read(&cluster, &format!("stations/{}/ppwp", stations[0])).await;
@@ -218,17 +217,6 @@ async fn undo_covers_a_form_that_the_import_released() {
     );
     let summary = undo(&cluster, output["import"].as_str().unwrap(), &[]).await.expect_code(0).json();
     assert_eq!(counts(&summary), [1, 0, 1, 0]);
-}
-
-#[tokio::test]
-async fn import_below_level_10_works_and_cannot_be_undone() {
-    let cluster = Cluster::create(&std::env::temp_dir(), 1, Vec::new(), Some(9)).await;
-    cluster.load(&kit::country::VILLAGES).await;
-    let output =
-        load(&cluster, "tallies", &table(&stations()[..1], |_| [100, 50, 20]), &[]).await.expect_code(0);
-    assert!(output.json()["import"].is_null() && output.stderr.contains("cannot be undone"), "{output:?}");
-    let refused = undo(&cluster, "0123456789abcdef", &[]).await.expect_code(5);
-    assert!(refused.stderr.contains("needs feature level 10"), "{refused:?}");
 }
 
 /// Reports one station after another, through any node, until `stop` is set. Returns their number, and the
@@ -255,7 +243,7 @@ async fn report_until(officers: &[Officer], stations: &[String], stop: &AtomicBo
 /// is killed once the undo has begun. Returns whether the undo was still running then.
 #[expect(clippy::print_stderr, reason = "the figures of a run")]
 async fn undo_under_load(forms: usize) -> bool {
-    let mut cluster = Cluster::empty_at(10).await;
+    let mut cluster = Cluster::empty().await;
     let villages: Vec<_> = (0..forms / 25)
         .map(|number| (format!("31{:02}011{:03}", 1 + number / 100, 1 + number % 100), 50))
         .collect();

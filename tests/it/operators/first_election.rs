@@ -116,18 +116,6 @@ async fn setup_warns_of_a_private_address_and_of_lost_codes() {
 }
 
 #[tokio::test]
-async fn setup_stores_nothing_if_the_feature_level_lacks_short_names() {
-    let (place, _node) = started("--domain hasil.example --level 9").await;
-    write_file(
-        &place.path("calon.csv"),
-        "nomor_urut,calon,nama_singkat\n1,Ani - Budi,AB\n2,Citra - Dedi,CD\n",
-    );
-    let refused = place.rakit(SETUP).await.expect_code(5);
-    assert!(refused.stderr.contains("rakit level raise"), "{refused:?}");
-    assert_eq!(stored(&place).await, json!([0, 0, false]));
-}
-
-#[tokio::test]
 async fn init_and_serve_say_what_they_need() {
     let place = Workplace::init(3).await;
     let several = place.rakit("serve").await.expect_code(2);

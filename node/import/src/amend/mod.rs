@@ -8,12 +8,9 @@ pub mod regions;
 
 use api_contract::dto::amendments::{AmendmentEntry, AmendmentsBody};
 use api_contract::dto::master::Defined;
-use api_contract::dto::status::Status;
 use node_client::client::Client;
 use node_setup::failure::Failure;
-use node_setup::text;
 use serde::de::DeserializeOwned;
-use tally::amendment::AMENDMENTS_LEVEL;
 
 /// Sends amendments, all with the same stated reason.
 pub struct Amender<'a> {
@@ -22,21 +19,8 @@ pub struct Amender<'a> {
 }
 
 impl<'a> Amender<'a> {
-    /// Fails if the cluster's feature level is too low for amendments.
-    pub async fn new(client: &'a Client, reason: &'a str) -> Result<Self, Failure> {
-        Self::from_level(client, reason, AMENDMENTS_LEVEL).await
-    }
-
-    /// Fails if the cluster's feature level is below `needed`.
-    pub async fn from_level(client: &'a Client, reason: &'a str, needed: u32) -> Result<Self, Failure> {
-        let level = client.get::<Status>("/api/v1/status?consistency=linearizable").await?.value.level;
-        if level < needed {
-            return Err(Failure::precondition(text!(
-                "perubahan data induk ini perlu tingkat fitur {needed}, klaster masih di {level}; naikkan dengan `rakit level raise`",
-                "this amendment needs feature level {needed}, and the cluster is at {level}; raise it with `rakit level raise`"
-            )));
-        }
-        Ok(Self { client, reason })
+    pub const fn new(client: &'a Client, reason: &'a str) -> Self {
+        Self { client, reason }
     }
 
     pub async fn send(&self, amendments: Vec<AmendmentEntry>) -> Result<Defined, Failure> {

@@ -21,9 +21,9 @@ pub struct SmsCodes {
     pub(super) codes: BTreeMap<String, String>,
 }
 
-/// Returns the SMS gateways' phone numbers. The list is empty if SMS is off or the node's release does not support SMS.
+/// Returns the SMS gateways' phone numbers. The list is empty if SMS is off.
 pub async fn gateway_numbers(client: &Client) -> Result<Vec<String>, Failure> {
-    Ok(client.find::<OwnSms>("/api/v1/me/sms").await?.map(|own| own.value.numbers).unwrap_or_default())
+    Ok(client.get::<OwnSms>("/api/v1/me/sms").await?.value.numbers)
 }
 
 /// Derives the SMS code from a one-time code. `None` if the account may not send forms by SMS.

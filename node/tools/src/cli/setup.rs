@@ -155,19 +155,18 @@ async fn load(arguments: &Arguments, election: &Election, output: &Output) -> Re
         // A stored contest that differs stops the command before its first write.
         plan().await?;
     }
-    election.profiles.check_level(&client).await?;
     // Only the node checks the organiser's values and scans the logo, so they are the first write.
     let organiser = election.organiser.store(&client).await?;
     // The rehearsal begins before the contest exists. So an interrupted run cannot leave a contest without it, and a
     // later run cannot turn the real count into a rehearsal.
     if arguments.rehearsal && stored.is_empty() {
-        Amender::new(&client, REHEARSAL_REASON).await?.send(vec![AmendmentEntry::BeginRehearsal]).await?;
+        Amender::new(&client, REHEARSAL_REASON).send(vec![AmendmentEntry::BeginRehearsal]).await?;
     }
     let mut places = Defined::default();
     register::load(&client, &comparison, false, &mut places, &bar).await?;
     let plan = plan().await?;
     let mut contest = Defined::default();
-    for writer in Writer::passes(&client, false).await? {
+    for writer in Writer::passes(&client, false) {
         contest = plan.send(writer, &bar).await?;
     }
     bar.finish_and_clear();

@@ -97,7 +97,7 @@ pub(in crate::cli) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
 /// Sends the amendment, and reports its effect on the seat estimate of the contest's council.
 async fn amend(one: &OneContest, amendment: AmendmentEntry, output: &Output) -> Result<(), Failure> {
     let client = one.why.client()?;
-    let amender = Amender::new(&client, &one.why.reason).await?;
+    let amender = Amender::new(&client, &one.why.reason);
     let council = council(&amender, &one.contest).await?;
     let estimate = async || match &council {
         Some(council) => amender.find::<SeatsPage>(&format!("seats/{council}")).await,
@@ -134,7 +134,7 @@ async fn keep_disqualified(amender: &Amender<'_>, retired: &str, successor: &Con
     };
     for (option, reason) in inherited_marks(&page, &as_stored(successor)?)? {
         let entry = AmendmentEntry::DisqualifyOption { contest: successor.id.clone(), option, reason: None };
-        Amender::new(amender.client, &reason).await?.send(vec![entry]).await?;
+        Amender::new(amender.client, &reason).send(vec![entry]).await?;
     }
     Ok(())
 }

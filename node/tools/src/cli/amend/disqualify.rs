@@ -13,7 +13,6 @@ use node_client::output::Output;
 use node_import::amend::Amender;
 use node_setup::failure::Failure;
 use node_setup::text;
-use tally::amendment::DISQUALIFICATION_LEVEL;
 use tally::contest::same_name;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
@@ -99,7 +98,7 @@ async fn contests(
 
 pub(super) async fn run(arguments: &Arguments, disqualified: bool, output: &Output) -> Result<(), Failure> {
     let client = arguments.why.client()?;
-    let amender = Amender::from_level(&client, &arguments.why.reason, DISQUALIFICATION_LEVEL).await?;
+    let amender = Amender::new(&client, &arguments.why.reason);
     let (mut amendments, mut changes, mut first) = (Vec::new(), Vec::new(), None);
     let word = |disqualified| if disqualified { "disqualified" } else { "active" };
     for contest in contests(&amender, arguments).await? {

@@ -134,7 +134,7 @@ pub(in crate::cli) fn stations(verb: &StationsVerb, output: &Output) -> Result<(
 
 async fn move_station(one: &OneStation, to: StationCode, output: &Output) -> Result<(), Failure> {
     let (client, station) = (one.why.client()?, one.station.to_string());
-    let amender = Amender::new(&client, &one.why.reason).await?;
+    let amender = Amender::new(&client, &one.why.reason);
     check_ballots(&amender, one.station.village(), to.village()).await?;
     let defined = amender
         .send(vec![AmendmentEntry::MoveStation { station: station.clone(), to: to.to_string() }])
@@ -150,7 +150,7 @@ pub(in crate::cli) fn regions(verb: &RegionsVerb, output: &Output) -> Result<(),
     };
     let client = one.why.client()?;
     block_on(async {
-        let amender = Amender::new(&client, &one.why.reason).await?;
+        let amender = Amender::new(&client, &one.why.reason);
         let plan = Plan::read(&amender, one.region, to, target).await?;
         let ((regions, stations), mut changes) = (plan.size(), plan.changes());
         let mut moved_accounts = Vec::new();

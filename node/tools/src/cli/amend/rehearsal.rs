@@ -49,7 +49,7 @@ pub(in crate::cli) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
 
 async fn begin(why: &AmendmentArguments, output: &Output) -> Result<(), Failure> {
     let client = why.client()?;
-    Amender::new(&client, &why.reason).await?.send(vec![AmendmentEntry::BeginRehearsal]).await?;
+    Amender::new(&client, &why.reason).send(vec![AmendmentEntry::BeginRehearsal]).await?;
     output.answer(&json!({ "rehearsal": true }), || {
         text!(
             "latihan berjalan; akhiri dengan `rakit rehearsal end` sebelum formulir sungguhan masuk",
@@ -61,7 +61,7 @@ async fn begin(why: &AmendmentArguments, output: &Output) -> Result<(), Failure>
 
 async fn end(why: &AmendmentArguments, output: &Output) -> Result<(), Failure> {
     let (client, bar) = (why.client()?, progress(None));
-    let amender = Amender::new(&client, &why.reason).await?;
+    let amender = Amender::new(&client, &why.reason);
     let mut removed = 0_u64;
     loop {
         let step = amender.send(vec![AmendmentEntry::EndRehearsal; STEPS_AT_ONCE]).await?;

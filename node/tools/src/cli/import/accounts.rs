@@ -128,7 +128,7 @@ async fn load(
     let others = accounts::bodies(others, reset, &mut issued)?;
     let own = accounts::bodies(list.get(&caller), reset, &mut issued)?;
     let (bar, mut cards) = (progress(u64::try_from(list.rows.len()).ok()), None);
-    for writer in Writer::passes(client, dry_run).await? {
+    for writer in Writer::passes(client, dry_run) {
         let is_stored = writer.pass == Pass::Store;
         if is_stored {
             // Save the codes before sending their hashes, so that a crash cannot lose a code that an officer needs.

@@ -6,7 +6,6 @@ use api_contract::ballot::ballot;
 use api_contract::dto::catalog::ContestPage;
 use api_contract::dto::earlier::{EarlierBody, EarlierPage, EarlierRegion};
 use api_contract::dto::master::Defined;
-use api_contract::dto::status::Status;
 use api_contract::routes::OfficerCall;
 use clap::Args;
 use node_client::client::Client;
@@ -21,7 +20,7 @@ use node_setup::text;
 use serde_json::json;
 use table::{Fault, cause};
 use tally::contest::{Contest, same_name};
-use tally::earlier::{EARLIER_LEVEL, REGIONS_MAX};
+use tally::earlier::REGIONS_MAX;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 
@@ -107,13 +106,6 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
         output.note(&note);
     }
     let client = arguments.source.client()?;
-    let level = client.get::<Status>("/api/v1/status").await?.value.level;
-    if level < EARLIER_LEVEL {
-        return Err(Failure::precondition(text!(
-            "perbandingan perlu tingkat fitur {EARLIER_LEVEL}, klaster masih di {level}; naikkan dengan `rakit level raise`",
-            "comparisons need feature level {EARLIER_LEVEL}, and the cluster is at {level}; raise it with `rakit level raise`"
-        )));
-    }
     let contest = contest(&client, &arguments.contest).await?;
     // Collect the ballot numbers that the file is checked against. There are none with `--off`, or in an election
     // without parties.
@@ -150,7 +142,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     let regions =
         totals.into_iter().map(|(code, contestants)| EarlierRegion { code: code.to_string(), contestants });
     let (regions, mut defined) = (regions.collect::<Vec<_>>(), Defined::default());
-    for writer in Writer::passes(&client, arguments.source.dry_run).await? {
+    for writer in Writer::passes(&client, arguments.source.dry_run) {
         defined = send(writer, arguments, &regions).await?;
     }
     let mut summary = json!(defined);

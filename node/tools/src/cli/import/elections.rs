@@ -7,7 +7,6 @@ use api_contract::dto::catalog::{CatalogEntry, ContestPage};
 use api_contract::dto::contests::ContestOption;
 use api_contract::dto::master::Defined;
 use api_contract::dto::seats::SeatsBody;
-use api_contract::dto::status::Status;
 use api_contract::routes::OfficerCall;
 use clap::Args;
 use node_client::client::Client;
@@ -24,7 +23,7 @@ use node_setup::text;
 use serde_json::json;
 use table::{Fault, cause};
 use tally::region::Level;
-use tally::seats::{SEATS_LEVEL, WHOLE_BASIS_POINTS};
+use tally::seats::WHOLE_BASIS_POINTS;
 
 use super::corrections::CorrectionFlags;
 use super::report::Report;
@@ -136,11 +135,8 @@ async fn send(
 ) -> Result<(), Failure> {
     let (client, bar) = (source.client()?, progress(None));
     let plan = ContestPlan::of(&client, spool, key, correction.requested()).await?;
-    if let Some(profiles) = profiles {
-        profiles.check_level(&client).await?;
-    }
     let mut defined = Defined::default();
-    for writer in Writer::passes(&client, source.dry_run).await? {
+    for writer in Writer::passes(&client, source.dry_run) {
         defined = plan.send(writer, &bar).await?;
     }
     bar.finish_and_clear();
@@ -211,13 +207,6 @@ pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result
     let file = TableFile::open(&arguments.source.file)?;
     let entries = constituencies::read(&file)?;
     let client = arguments.source.client()?;
-    let level = client.get::<Status>("/api/v1/status").await?.value.level;
-    if level < SEATS_LEVEL {
-        return Err(Failure::precondition(text!(
-            "perkiraan kursi perlu tingkat fitur {SEATS_LEVEL}, klaster masih di {level}; naikkan dengan `rakit level raise`",
-            "seat estimates need feature level {SEATS_LEVEL}, and the cluster is at {level}; raise it with `rakit level raise`"
-        )));
-    }
     let stored = catalog(&client).await?;
     let mut plans = BTreeMap::new();
     for entry in entries.values().filter(|entry| entry.kind.council.is_some()) {
@@ -252,7 +241,7 @@ pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result
         ))));
     }
     let mut defined = Defined::default();
-    for writer in Writer::passes(&client, arguments.source.dry_run).await? {
+    for writer in Writer::passes(&client, arguments.source.dry_run) {
         defined = Defined::default();
         for plan in plans.values() {
             defined.add(writer.define(OfficerCall::DefineSeats, plan).await?);

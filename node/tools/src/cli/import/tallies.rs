@@ -13,7 +13,6 @@ use node_import::feed::{Feed, Layout, Numbering, Origin, Villages};
 use node_import::mapping::Mapping;
 use node_import::plan::{Plan, RepeatedCount};
 use node_import::tallies::{Import, Survey, survey};
-use node_import::writer::Writer;
 use node_import::{abroad, contests, register};
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -136,21 +135,15 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     if survey.forms == 0 {
         warn_of_no_rows(&file, output);
     }
-    if plan.dry_run {
-        Writer::passes(&client, true).await?;
-    }
     let added = match arguments.add_stations {
         Some(ExtraStations::Abroad) => Some(add_stations(arguments, &client, &survey, &mut plan).await?),
         None => None,
     };
-    plan.import = super::undo::announce(&client, &plan).await?;
+    plan.import = (!plan.dry_run).then(super::undo::announce);
     let bar = progress(Some(survey.forms));
     let mut import = Import::new(&mut rejects, &bar);
     let result = import.run(&client, &plan, &contest, &feed).await;
     bar.finish_and_clear();
-    if import.lone_totals > 0 {
-        output.warn(&lone_totals_warning(import.lone_totals, import.keeps_lone_totals));
-    }
     import.summary.import = plan.import.map(|id| id.to_string());
     import.summary.seconds = begun.elapsed().as_secs_f64();
     let mut report = Report::of(&import.summary, import.changes, plan.dry_run);
@@ -158,19 +151,6 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
         object.insert("added".to_owned(), json!(added));
     }
     report.conclude(&file.name, rejects, result, output)
-}
-
-fn lone_totals_warning(forms: u64, are_kept: bool) -> String {
-    if are_kept {
-        return text!(
-            "{forms} formulir memuat DPT atau pengguna hak pilih tanpa rincian L dan P. Pemantau dan saksi perlu Rakit 0.5.0 untuk memeriksa formulir seperti ini",
-            "{forms} forms have a voter list or turnout without men and women. Observers and witnesses need Rakit 0.5.0 to verify such forms"
-        );
-    }
-    text!(
-        "{forms} formulir: DPT atau pengguna hak pilih tanpa rincian L dan P tidak dimuat, karena perlu tingkat fitur 10. Jalankan `rakit level raise`, lalu impor lagi dengan --corrections",
-        "{forms} forms: a voter list or turnout without men and women is left out, because it needs feature level 10. Run `rakit level raise`, then import again with --corrections"
-    )
 }
 
 /// Refuses an export whose numbers do not belong in this count, unless `--allow` names its origin.

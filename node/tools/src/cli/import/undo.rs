@@ -5,16 +5,13 @@ use std::time::Duration;
 
 use api_contract::dto::imports::{ImportedForm, UndoStatus};
 use clap::Args;
-use node_client::client::Client;
 use node_client::connection::Connection;
 use node_client::output::{Output, progress};
-use node_import::plan::Plan;
 use node_import::undo::{Undo, UndoSummary, new_id};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 use tally::ids::ImportId;
-use tally::station::IMPORT_LEVEL;
 use tokio::time::Instant;
 
 use super::parse_reason;
@@ -48,29 +45,16 @@ fn parse_id(text: &str) -> Result<ImportId, String> {
 }
 
 /// Chooses the identifier of an import of forms. Prints it at once, also with `--json`, so that an import that is
-/// killed has one too. A dry run has none.
-pub(super) async fn announce(client: &Client, plan: &Plan) -> Result<Option<ImportId>, Failure> {
-    if plan.dry_run {
-        return Ok(None);
-    }
-    let import = new_id(client).await?;
-    let line = import.map_or_else(
-        || {
-            text!(
-                "impor ini tidak dapat dibatalkan: perlu tingkat fitur {IMPORT_LEVEL}",
-                "this import cannot be undone: that needs feature level {IMPORT_LEVEL}"
-            )
-        },
-        |id| {
-            text!(
-                "impor {id}; untuk membatalkannya: rakit import undo {id} --reason TEKS",
-                "import {id}; to undo it: rakit import undo {id} --reason TEXT"
-            )
-        },
+/// killed has one too.
+pub(super) fn announce() -> ImportId {
+    let id = new_id();
+    let line = text!(
+        "impor {id}; untuk membatalkannya: rakit import undo {id} --reason TEKS",
+        "import {id}; to undo it: rakit import undo {id} --reason TEXT"
     );
     // A closed standard error is no reason to stop.
     drop(writeln!(std::io::stderr(), "{line}"));
-    Ok(import)
+    id
 }
 
 pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
