@@ -215,8 +215,7 @@ impl Remote {
         self.node(0).map(|node| &node.batches).ok_or_else(|| Failure::failed("0"))
     }
 
-    /// Raises the feature level to the newest, which enables the transparency log. Fails while a member's supported
-    /// levels are unknown.
+    /// Raises the feature level to the newest. Fails while a member's supported levels are unknown.
     pub(super) async fn raise_level(&self) -> Result<(), CallError> {
         let Some(Node { ops, .. }) = self.nodes.first() else { return Ok(()) };
         let active = ops.get::<Cluster>("/api/v1/cluster").await?.value.level;

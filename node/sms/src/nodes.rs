@@ -173,12 +173,11 @@ impl Nodes {
         let sent_at = submission.sent_at.filter(|_| submission.route == Route::Http);
         let body = SmsBody { parts: submission.texts, sent_at: sent_at.map(|at| time(LogTime(at))) };
         let call = Call::new(Method::POST, "/api/v1/sms").with_json(&body).map_err(failure)?;
-        // Send the sender's name and the message's age as headers: nodes of release 0.3.0 would refuse them in the
-        // body. The name is hex-encoded, because it may contain any character.
+        // The sender's name is hex-encoded, because it may contain any character.
         let call =
             call.with_header("sms-sender", &hex(submission.sender.as_str().as_bytes())).map_err(failure)?;
         let call = call.with_header("sms-waited-ms", &waited_ms.to_string()).map_err(failure)?;
-        let is_off = |response: &Response<Bytes>| matches!(response.status().as_u16(), 404 | 409);
+        let is_off = |response: &Response<Bytes>| response.status().as_u16() == 409;
         let response = self.send(&self.any, &call).await?;
         if is_off(&response) && self.each.len() > 1 {
             // Try every node: while the setting `sms.numbers` is being rolled out, some may already have SMS enabled.

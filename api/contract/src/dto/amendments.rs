@@ -55,7 +55,7 @@ pub enum AmendmentEntry {
         /// Its identifier.
         contest: String,
     },
-    /// Disqualifies a party or candidate. Forms stay as they are. Needs feature level 9.
+    /// Disqualifies a party or candidate. Forms stay as they are.
     DisqualifyOption {
         /// Its contest.
         contest: String,

@@ -58,7 +58,7 @@ pub struct Cluster {
     /// Whether this node cannot sign the transparency log because its key file is damaged.
     #[serde(default)]
     pub log_key_damaged: bool,
-    /// Further facts about this node's health. Releases before 0.5.0 do not send them.
+    /// Further facts about this node's health.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signals: Option<Signals>,
 }

@@ -151,11 +151,11 @@ body! {
         #[schema(required)]
         pub turnout: Option<Turnout> => nullable().with(Turnout::read),
         /// The total of I.A, where men and women are not known. Present only if `registered` is null. Flags name this
-        /// box `/registered/total`. Needs feature level 10.
+        /// box `/registered/total`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub registered_total: Option<u32> => optional().count(COUNT_MAX),
         /// The total of all voters who voted, where the rest of I.B is not known. Present only if `turnout` is null.
-        /// Flags name this box `/turnout/total/total`. Needs feature level 10.
+        /// Flags name this box `/turnout/total/total`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub turnout_total: Option<u32> => optional().count(COUNT_MAX),
         /// Part II: ballot papers.

@@ -59,7 +59,7 @@ body! {
         pub officer_url: String => with(empty_or_bounded),
         /// URL of the new node's public listener.
         pub public_url: String => with(bounded),
-        /// The new node's data centre. Needs feature level 10.
+        /// The new node's data centre.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub site: Option<String> => optional().with(super::sites::name),
     }

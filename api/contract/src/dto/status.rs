@@ -16,7 +16,7 @@ pub struct Status {
     /// Identifiers of the clusters whose backups this cluster continues, oldest first. Present only after a restore.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier_clusters: Vec<String>,
-    /// The lost writes that phones sent again in this epoch. Present from the second epoch and feature level 10 on.
+    /// The lost writes that phones sent again in this epoch. Present from the second epoch on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resent: Option<Resent>,
     /// Active feature level.
@@ -28,13 +28,13 @@ pub struct Status {
     pub nodes: Vec<Node>,
     /// Log index this node has applied.
     pub index: u64,
-    /// Log index at which the master data last changed. Available from feature level 4.
+    /// Log index at which the master data last changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub master_data_index: Option<u64>,
     /// Log index at which the rehearsal began. Present until the rehearsal's last form is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal: Option<u64>,
-    /// When the last rehearsal ended. A form with an earlier `observed_at` is refused. Available from feature level 9.
+    /// When the last rehearsal ended. A form with an earlier `observed_at` is refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal_ended_at: Option<String>,
     /// A notice that the numbers are synthetic. Present only in a demo.

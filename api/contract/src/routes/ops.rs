@@ -98,7 +98,7 @@ routes! {
             "The number of voters stays.";
         SetSite: Put "/api/v1/cluster/members/{id}/site", ADMIN, [MEMBER], body::<SiteBody>(r#"{"site": "batam"}"#)
             => [status(204)],
-            "Set a member's site | Tetapkan lokasi anggota", "A site is a data centre. Needs feature level 10.";
+            "Set a member's site | Tetapkan lokasi anggota", "A site is a data centre.";
         PreferSites: Put "/api/v1/cluster/preferred-sites", ADMIN, [],
             body::<PreferredSitesBody>(r#"{"sites": ["jakarta"]}"#) => [status(204)],
             "Choose the leader's sites | Pilih lokasi pemimpin",
@@ -116,7 +116,7 @@ routes! {
             "Transfer leadership | Serahkan kepemimpinan", "The response names the new leader.";
         TakeSnapshot: Post "/api/v1/cluster/snapshot", ADMIN, [] => [json::<Snapshot>(200)],
             "Take a snapshot | Buat potret data", "The response names its log index.";
-        RaiseLevel: Post "/api/v1/cluster/level", ADMIN, [], body::<Level>(r#"{"level": 2}"#) => [json::<Level>(200)],
+        RaiseLevel: Post "/api/v1/cluster/level", ADMIN, [], body::<Level>(r#"{"level": 11}"#) => [json::<Level>(200)],
             "Raise the feature level | Naikkan tingkat fitur",
             "All nodes must support the level. It cannot be lowered.";
 

@@ -77,8 +77,8 @@ async fn check(operator: &Operator) -> Result<Vec<Check>, Failure> {
     let newest = answers.iter().max_by_key(|answer| (serves_officers(answer), answer.cluster.index));
     let newest = newest.ok_or_else(|| {
         Failure::unavailable(text!(
-            "tidak ada simpul yang melaporkan kesiapannya; lihat `rakit health`. Pemeriksaan ini perlu rilis 0.5.0",
-            "no node reports its readiness; see `rakit health`. This check needs release 0.5.0"
+            "tidak ada simpul yang melaporkan kesiapannya; lihat `rakit health`",
+            "no node reports its readiness; see `rakit health`"
         ))
     })?;
     // A node counts a large register in the background.

@@ -101,12 +101,6 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
     let identities = planned.iter().map(|node| data::identity(node.name, epoch));
     let identities = identities.collect::<Result<Vec<_>, _>>()?;
     let sums = make(&checked, &name, &planned, &identities, arguments.end_sessions)?;
-    if !site_names.is_empty() && checked.ledger().level < tally::sites::SITES_LEVEL {
-        output.note(&text!(
-            "lokasi baru berlaku setelah `rakit level raise --all`",
-            "the sites take effect after `rakit level raise --all`"
-        ));
-    }
     save_sites(&planned, site_names, checked.membership())?;
     // Copy the attachments to the first node only. The other nodes fetch them from there.
     let copy_to =

@@ -19,7 +19,7 @@ use tokio::time::Instant;
 
 use super::lock::Lock;
 use super::messages;
-use super::poller::{NodePoller, storage};
+use super::poller::NodePoller;
 use super::state::StateFile;
 use crate::upgrade::{Event, Fleet, Goal, Rollout, RolloutError, Survey};
 
@@ -123,12 +123,10 @@ impl Fleet for Remote {
             return Ok(());
         }
         let client = self.poller.one(node)?;
-        match storage(&client).await? {
-            Some(storage) if storage.url.is_some() => {
-                client.check_bucket().await.map(drop).map_err(error_text)
-            }
-            Some(_) | None => Ok(()),
+        if client.storage().await.map_err(error_text)?.value.url.is_some() {
+            client.check_bucket().await.map_err(error_text)?;
         }
+        Ok(())
     }
 
     fn save(&mut self, rollout: &Rollout) -> Result<(), String> {

@@ -8,10 +8,8 @@ use std::time::Duration;
 
 use api_contract::client::{Client, ClientError};
 use api_contract::conditions::{self, Condition, Kind};
-use api_contract::dto::cluster::{Cluster, Member, Signals};
+use api_contract::dto::cluster::{Cluster, Member};
 use api_contract::dto::rollout::Rollout;
-use api_contract::dto::storage::StorageStatus;
-use api_contract::error::Code;
 use clap::Args;
 use node_client::operator::{Operator, OperatorClient, once, settings};
 use node_client::translations;
@@ -329,28 +327,8 @@ impl Answers {
     }
 }
 
-/// A node's status. Release 0.4.0 reports its bucket only in a call of its own.
 async fn status(client: &OperatorClient) -> Result<Cluster, ClientError> {
-    let mut status = client.cluster().await?.value;
-    if status.signals.is_none() {
-        status.signals = Some(signals_from(storage(client).await));
-    }
-    Ok(status)
-}
-
-/// Only a failure that the node reports counts. A call that fails or times out says nothing about the bucket.
-fn signals_from(storage: Result<Option<StorageStatus>, String>) -> Signals {
-    let bucket_failure = storage.ok().flatten().and_then(|storage| storage.failure);
-    Signals { bucket_failure, ..Signals::default() }
-}
-
-/// Where a node stores attachments; `None` for a release that knows no buckets.
-pub(super) async fn storage(client: &OperatorClient) -> Result<Option<StorageStatus>, String> {
-    match client.storage().await {
-        Ok(answer) => Ok(Some(answer.value)),
-        Err(error) if error.code().and_then(Code::parse) == Some(Code::NotFound) => Ok(None),
-        Err(error) => Err(describe_error(error)),
-    }
+    Ok(client.cluster().await?.value)
 }
 
 fn describe_error(error: ClientError) -> String {
@@ -370,14 +348,6 @@ fn host_of(address: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_a_reported_failure_of_the_bucket_becomes_a_signal() {
-        assert_eq!(signals_from(Err("timed out".to_owned())), Signals::default());
-        assert_eq!(signals_from(Ok(None)), Signals::default());
-        let failing = StorageStatus { failure: Some("403".to_owned()), ..StorageStatus::default() };
-        assert_eq!(signals_from(Ok(Some(failing))).bucket_failure.as_deref(), Some("403"));
-    }
 
     #[test]
     fn host_of_strips_port_and_brackets() {

@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use api_contract::dto::cluster::{Cluster, MemberBody};
+use api_contract::dto::cluster::MemberBody;
 use api_contract::dto::joining::{InvitationBody, JoinAnswer, JoinBody};
 use api_contract::dto::roles::NodeRole;
 use clap::Args;
@@ -21,7 +21,6 @@ use node_setup::tls::identity::NodeName;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use tally::ids::{NodeId, hex};
-use tally::sites::SITES_LEVEL;
 
 /// Timeout of one call to the cluster.
 const CALL_MAX: Duration = Duration::from_secs(15);
@@ -177,13 +176,7 @@ async fn admit(
     authority: &Authority,
     request: &JoinBody,
 ) -> Result<(u64, bool), Failure> {
-    let Cluster { epoch, level, .. } = client.cluster().await.map_err(CallError::from)?.value;
-    if request.site.is_some() && level < SITES_LEVEL {
-        return Err(Failure::precondition(text!(
-            "--site perlu tingkat fitur {SITES_LEVEL}; jalankan `rakit level raise --all`, atau bergabung tanpa itu",
-            "--site needs feature level {SITES_LEVEL}; run `rakit level raise --all`, or join without it"
-        )));
-    }
+    let epoch = client.cluster().await.map_err(CallError::from)?.value.epoch;
     if !edge && request.officer_url.is_empty() {
         return Err(Failure::precondition(text!(
             "simpul itu tidak menyebut listeners.officer; tambahkan, atau undang dengan --edge",

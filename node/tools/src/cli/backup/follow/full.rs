@@ -60,11 +60,6 @@ impl FullBackups {
         self.due_at = Some(Instant::now() + self.interval().saturating_sub(age));
     }
 
-    /// Makes a backup due, unless one is scheduled.
-    pub(super) fn schedule_first(&mut self) {
-        self.due_at.get_or_insert_with(Instant::now);
-    }
-
     /// Makes a backup due, because the log needs it.
     pub(super) const fn request(&mut self) {
         self.is_awaited = true;

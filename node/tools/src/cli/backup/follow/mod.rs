@@ -171,7 +171,7 @@ impl Follower<'_> {
         }
         let reading = self.nodes.read(tip).await;
         // A cluster that does not continue the log may be another history, whose backup would count as the newest.
-        let is_trusted = matches!(reading, Reading::Entries(_) | Reading::OldRelease);
+        let is_trusted = matches!(reading, Reading::Entries(_));
         if self.full.advance(self.nodes.preferred(), is_trusted)
             && let Some(photos) = &self.photos
         {
@@ -185,13 +185,6 @@ impl Follower<'_> {
             Reading::Purged => self.skip_gap().await,
             Reading::LaterEpoch(history) | Reading::OtherHistory(history) => self.resume(history).await,
             Reading::Diverged(why) => Err(Setback::Final(other_history(&why))),
-            Reading::OldRelease => {
-                self.full.schedule_first();
-                Err(Setback::Passing(Failure::precondition(text!(
-                    "tidak ada simpul yang menyajikan lognya, jadi hanya cadangan penuh yang diambil; perbarui simpul ke rilis 0.5.0",
-                    "no node serves its log, so only full backups are taken; upgrade the nodes to release 0.5.0"
-                ))))
-            }
             Reading::Failed(why) => Err(Setback::Passing(Failure::unavailable(why))),
         }
     }

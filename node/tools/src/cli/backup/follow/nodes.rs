@@ -52,8 +52,6 @@ pub(super) enum Reading {
     /// No log is open yet, or the node is of another cluster.
     OtherHistory(History),
     Purged,
-    /// The nodes that answer have no route for the log.
-    OldRelease,
     Failed(String),
 }
 
@@ -62,12 +60,11 @@ impl Reading {
     const fn rank(&self) -> (u8, u64) {
         match self {
             Self::Failed(_) => (0, 0),
-            Self::OldRelease => (1, 0),
-            Self::OtherHistory(history) => (2, history.epoch),
-            Self::Purged => (3, 0),
-            Self::Diverged(_) => (4, 0),
-            Self::Entries(_) => (5, 0),
-            Self::LaterEpoch(history) => (6, history.epoch),
+            Self::OtherHistory(history) => (1, history.epoch),
+            Self::Purged => (2, 0),
+            Self::Diverged(_) => (3, 0),
+            Self::Entries(_) => (4, 0),
+            Self::LaterEpoch(history) => (5, history.epoch),
         }
     }
 }
@@ -185,13 +182,8 @@ async fn ask(source: &Source, tip: Option<&LogBatch>) -> Result<(Reading, bool),
     let after = last.map_or(i64::MAX.unsigned_abs(), |last| last.id.index);
     let answer = source.get(&format!("{PATH}?after={after}"), None).await?;
     let is_fresh = leader_age_ms(&answer).is_some_and(|age| age <= LEADER_AGE_MS_MAX);
-    match answer.status() {
-        StatusCode::OK => {}
-        // Another kind of listener, or another server, has no such route either.
-        StatusCode::NOT_FOUND if answer.headers().contains_key("rakit-node") => {
-            return Ok((Reading::OldRelease, is_fresh));
-        }
-        _ => return Err(source.refused(&answer)),
+    if answer.status() != StatusCode::OK {
+        return Err(source.refused(&answer));
     }
     let batch =
         LogBatch::decode(answer.body()).map_err(|error| Failure::failed(format!("{base}: {error}")))?;
@@ -233,9 +225,7 @@ async fn ask(source: &Source, tip: Option<&LogBatch>) -> Result<(Reading, bool),
 pub(in crate::cli::backup) fn unfollow(operator: &Operator, output: &Output) -> Result<(), Failure> {
     let notify = async |source: &Source| {
         let answer = source.send(Request::delete(format!("{}{PATH}", source.base))).await?;
-        // A node of release 0.4.0 has no such route, and expects no continuous backup.
-        let is_done = answer.status().is_success() || answer.status() == StatusCode::METHOD_NOT_ALLOWED;
-        if is_done { Ok(()) } else { Err(source.refused(&answer)) }
+        if answer.status().is_success() { Ok(()) } else { Err(source.refused(&answer)) }
     };
     let nodes = block_on(async {
         let done = join_all(sources(operator)?.iter().map(notify)).await;
