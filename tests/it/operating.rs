@@ -18,7 +18,7 @@ use tests::cluster::Cluster;
 use tests::files::text;
 use tests::process;
 use tests::program::{path_of, rakit, run, write_file};
-use tests::wait;
+use tests::{releases, wait};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::UnixDatagram;
 use tokio::process::Command;
@@ -232,7 +232,7 @@ async fn logs_trace_a_form_by_its_idempotency_key() {
 
 #[tokio::test]
 async fn level_is_not_raised_unless_all_nodes_support_it() {
-    let mut cluster = Cluster::empty_at(1).await;
+    let mut cluster = Cluster::empty_at(releases::newest().level).await;
     cluster.all_ready().await;
     let levels = cluster.rakit_json(&["level"]).await.expect_code(0).json();
     let active = levels["level"].as_u64().unwrap();

@@ -16,7 +16,7 @@ const SETUP: &str = "setup --region 1374 --candidates calon.csv --stations tps.c
 
 /// A running node from `rakit init` with these flags, started without a password and without `--config`.
 async fn started(flags: &str) -> (Workplace, Child) {
-    let place = Workplace { folder: tempfile::tempdir().unwrap(), port: kit::ports::free(1).unwrap() };
+    let place = Workplace::empty(1);
     let said = place.ok(&format!("init --cluster-dir c --base-port {} {flags}", place.port)).await;
     assert!(said.contains("the password of admin is in c/admin.password"), "{said}");
     assert_eq!(fs::metadata(place.path("c/admin.password")).unwrap().permissions().mode() & 0o077, 0);

@@ -6,6 +6,7 @@ mod first_election;
 mod forgotten;
 mod http;
 mod languages;
+mod level_floor;
 mod logs;
 mod ready;
 mod resuming;
@@ -33,8 +34,13 @@ struct Workplace {
 }
 
 impl Workplace {
+    /// An empty folder, and free ports for this number of nodes.
+    fn empty(nodes: u16) -> Self {
+        Self { folder: tempfile::tempdir().unwrap(), port: kit::ports::free(nodes).unwrap() }
+    }
+
     async fn init(nodes: u16) -> Self {
-        let workplace = Self { folder: tempfile::tempdir().unwrap(), port: kit::ports::free(nodes).unwrap() };
+        let workplace = Self::empty(nodes);
         write_file(&workplace.path("password"), "kata-sandi-operator");
         let port = workplace.port;
         workplace

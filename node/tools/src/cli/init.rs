@@ -18,7 +18,7 @@ use node_setup::tls::{self, NodeTls};
 use node_setup::{file_system, settings, sites, text};
 use serde_json::json;
 use tally::ids::hex;
-use tally::sites::SITES_LEVEL;
+use tally::{LEVEL_FLOOR, LEVEL_NEWEST};
 
 use crate::data;
 
@@ -65,14 +65,9 @@ pub struct Arguments {
     /// | Menamai direktori dan simpul mulai node-0, seperti rilis sebelum 0.3.0
     #[arg(long, env = "RAKIT_NAMES_FROM_ZERO", value_parser = clap::builder::FalseyValueParser::new())]
     names_from_zero: bool,
-    /// Feature level to start at; a lower one keeps older releases usable
-    /// | Tingkat fitur awal; dengan tingkat lebih rendah, rilis lama tetap dapat dipakai
-    #[arg(
-        long,
-        value_name = "N",
-        default_value_t = tally::LEVEL_NEWEST,
-        value_parser = clap::value_parser!(u32).range(1..=i64::from(tally::LEVEL_NEWEST)),
-    )]
+    /// Feature level to start at; the one below the default keeps the previous release usable
+    /// | Tingkat fitur awal; dengan satu tingkat di bawah bawaan, rilis sebelumnya tetap dapat dipakai
+    #[arg(long, value_name = "N", default_value_t = LEVEL_NEWEST, value_parser = parse_level)]
     level: u32,
     /// User name of the first administrator
     /// | Nama administrator pertama
@@ -82,6 +77,15 @@ pub struct Arguments {
     /// | Berkas kata sandi administrator; bawaan: masukan standar, atau dengan --domain atau tanpa masukan dibuat di DIR
     #[arg(long, value_name = "FILE")]
     admin_password_file: Option<PathBuf>,
+}
+
+fn parse_level(text: &str) -> Result<u32, String> {
+    text.parse().ok().filter(|level| (LEVEL_FLOOR..=LEVEL_NEWEST).contains(level)).ok_or_else(|| {
+        text!(
+            "rilis ini hanya melayani pada tingkat fitur {LEVEL_FLOOR} sampai {LEVEL_NEWEST}; pilih salah satunya, atau hilangkan --level",
+            "this release serves only at feature levels {LEVEL_FLOOR} to {LEVEL_NEWEST}; choose one of them, or leave out --level"
+        )
+    })
 }
 
 /// Accepts a DNS name, also as a URL without a path. A public authority certifies no other name.
@@ -125,12 +129,6 @@ fn generated_password() -> Result<String, Failure> {
 }
 
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    if !arguments.site.is_empty() && arguments.level < SITES_LEVEL {
-        return Err(Failure::usage(text!(
-            "--site perlu tingkat fitur {SITES_LEVEL}; pakai `rakit node site` setelah tingkatnya naik",
-            "--site needs feature level {SITES_LEVEL}; use `rakit node site` once the level is raised"
-        )));
-    }
     let chosen = chosen_password(arguments)?;
     if let Some(config) = &arguments.config {
         let password = chosen.ok_or_else(|| {

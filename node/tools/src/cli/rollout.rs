@@ -14,7 +14,7 @@ use node_setup::failure::Failure;
 use node_setup::messages::print_error;
 use node_setup::text;
 use serde_json::{Value, json};
-use tally::Levels;
+use tally::{LEVEL_FLOOR, Levels};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::rollout::{
@@ -22,6 +22,7 @@ use crate::rollout::{
 };
 use crate::upgrade::{self, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 
+const OWN_RELEASE: &str = env!("CARGO_PKG_VERSION");
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// After a pause longer than this, a rollout of settings or certificates needs `--resume` to continue. The operator may
 /// want to roll out a newer change instead, and resuming skips the finished nodes.
@@ -113,6 +114,9 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));
         };
         let (rollout, addresses) = choose(arguments, &file, &first.cluster, survey.level())?;
+        if rollout.goal == Goal::Release(OWN_RELEASE.to_owned()) {
+            refuse_below_floor(&survey)?;
+        }
         poller.remember(addresses);
         let site_risk = SiteReport::of(&answers).restart_warning(&rollout.waiting(&survey));
         if let Some(warning) = site_risk.filter(|_| rollout.restarts()) {
@@ -213,13 +217,34 @@ fn resume_or_restart(
 }
 
 fn target_release(arguments: &Arguments) -> String {
-    arguments.release.clone().unwrap_or_else(|| env!("CARGO_PKG_VERSION").to_owned())
+    arguments.release.clone().unwrap_or_else(|| OWN_RELEASE.to_owned())
+}
+
+/// Refuses a cluster in which a node of this release would not serve: one with a member older than the previous release,
+/// or one whose feature level is below the floor.
+fn refuse_below_floor(survey: &Survey) -> Result<(), Failure> {
+    if let Some(old) = survey.reports().find(|report| report.levels.newest < LEVEL_FLOOR) {
+        let id = old.node.0;
+        let release = &old.release;
+        return Err(Failure::precondition(text!(
+            "simpul {id} menjalankan rilis {release}; perbarui melalui 0.5.0, atau hentikan semua simpul dahulu; tidak ada simpul yang disentuh",
+            "node {id} runs release {release}; upgrade through 0.5.0, or stop all nodes first; no node was touched"
+        )));
+    }
+    let level = survey.level();
+    if (1..LEVEL_FLOOR).contains(&level) {
+        return Err(Failure::precondition(text!(
+            "rilis {OWN_RELEASE} melayani mulai tingkat fitur {LEVEL_FLOOR}, dan klaster ini di tingkat {level}; jalankan `rakit level raise --all` dahulu; tidak ada simpul yang disentuh",
+            "release {OWN_RELEASE} serves from feature level {LEVEL_FLOOR}, and this cluster is at {level}; run `rakit level raise --all` first; no node was touched"
+        )));
+    }
+    Ok(())
 }
 
 /// Refuses a release that does not support the active feature level. The command knows the supported levels only for
 /// its own release and for the releases that the nodes ran before the last rollout. Any other release is accepted.
 fn refuse_below_level(release: &str, file: &StateFile, level: u32) -> Result<(), Failure> {
-    let known = if release == env!("CARGO_PKG_VERSION") {
+    let known = if release == OWN_RELEASE {
         Some(Levels::KNOWN)
     } else {
         file.last()?.and_then(|last| last.levels_of(release))
@@ -361,7 +386,20 @@ fn show(rollout: &Rollout, survey: &Survey, output: &Output) {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
+
+    #[test]
+    fn rollout_to_this_release_refuses_a_member_older_than_the_previous_release() {
+        let samples = include_str!("../../../../api/contract/src/conditions/samples.json");
+        let mut status = serde_json::from_str::<Value>(samples).unwrap()["healthy"].take();
+        status["level"] = json!(LEVEL_FLOOR - 1);
+        status["nodes"][0]["levels"]["newest"] = json!(LEVEL_FLOOR - 1);
+        let survey = Survey::new(&[serde_json::from_value(status).unwrap()], &BTreeMap::new(), "");
+        let refusal = refuse_below_floor(&survey).unwrap_err().text;
+        assert!(refusal.contains(&text!("melalui 0.5.0", "upgrade through 0.5.0")), "{refusal}");
+    }
 
     #[test]
     fn ignored_sighup_is_detected_from_process_status() {
