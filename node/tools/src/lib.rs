@@ -5,5 +5,5 @@
 
 pub mod cli;
 pub mod data;
+pub mod poller;
 pub mod rollout;
-pub mod upgrade;

@@ -11,8 +11,7 @@ use node_setup::text;
 use serde_json::json;
 use tally::ids::NodeId;
 
-use crate::rollout::{NodePoller, messages};
-use crate::upgrade::{self, RolloutError};
+use crate::poller::{NodePoller, conditions_without, messages};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Verb {
@@ -32,7 +31,7 @@ pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
     let Verb::Check { without, operator } = verb;
     let survey = block_on(async { Ok(NodePoller::new(operator)?.poll().await.survey()) })?;
     if survey.is_empty() {
-        return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));
+        return Err(Failure::unavailable(messages::no_response()));
     }
     let mut asked: Vec<NodeId> = survey.members().map(|(node, _)| node).collect();
     if let Some(id) = without {
@@ -45,7 +44,7 @@ pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
         }
     }
     let found: Vec<(NodeId, Vec<Condition>)> =
-        asked.into_iter().map(|node| (node, upgrade::conditions_without(&survey, node))).collect();
+        asked.into_iter().map(|node| (node, conditions_without(&survey, node))).collect();
     let shown = found.iter().map(|(node, found)| {
         json!({"id": node.0, "may_go": !found.iter().any(Condition::stops), "concerns": found.iter().map(messages::json).collect::<Vec<_>>()})
     });

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use tally::ids::NodeId;
 
 use super::level;
-use crate::rollout::{Answers, NodePoller, SiteReport, messages};
+use crate::poller::{Answers, NodePoller, SiteReport, messages};
 
 /// Exits 3 on any fault, 4 when no node answers.
 pub fn run(operator: &Operator, output: &Output) -> Result<(), Failure> {

@@ -14,7 +14,7 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 
-use crate::rollout::{Answers, NodePoller};
+use crate::poller::{Answers, NodePoller};
 
 /// Timeout of a request to raise the feature level. The request waits for a majority.
 const RAISE_MAX: Duration = Duration::from_secs(15);

@@ -14,7 +14,7 @@ use node_setup::settings::log_filter::check_filter;
 use node_setup::text;
 use serde_json::json;
 
-use crate::rollout::NodePoller;
+use crate::poller::NodePoller;
 
 const PATH: &str = "/api/v1/log";
 const ANSWER_MAX: Duration = Duration::from_secs(1);

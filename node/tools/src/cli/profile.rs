@@ -14,7 +14,7 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 
-use crate::rollout::NodePoller;
+use crate::poller::NodePoller;
 
 /// Request timeout. It exceeds the deadline of the node's listener.
 const ANSWER_MS_MAX: u64 = 40_000;

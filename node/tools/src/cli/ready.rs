@@ -20,8 +20,7 @@ use node_setup::text;
 use serde_json::json;
 use tokio::time::Instant;
 
-use crate::rollout::{NodePoller, messages};
-use crate::upgrade::RolloutError;
+use crate::poller::{NodePoller, messages};
 
 /// Longest wait for a node or the officers' address. A node waits up to three seconds for its scanner.
 const ANSWER_MAX: Duration = Duration::from_secs(6);
@@ -58,7 +57,7 @@ fn table(checks: &[Check]) -> String {
 async fn check(operator: &Operator) -> Result<Vec<Check>, Failure> {
     let mut poller = NodePoller::new(operator)?;
     if poller.poll().await.nodes.is_empty() {
-        return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));
+        return Err(Failure::unavailable(messages::no_response()));
     }
     let (clients, call) = (operator.each(ANSWER_MAX)?, Call::of(OfficerCall::GetElectionReadiness, &[]));
     let ask = async |(_, client): &(String, OperatorClient)| {

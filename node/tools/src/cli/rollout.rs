@@ -17,10 +17,12 @@ use serde_json::{Value, json};
 use tally::{LEVEL_FLOOR, Levels};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
+use crate::poller::{IgnoredConditions, NodePoller, SiteReport, Survey, current_conditions, messages};
+use crate::rollout::messages::halt_reason;
 use crate::rollout::{
-    Addresses, IgnoredConditions, Lock, NodePoller, Remote, Restarter, SiteReport, StateFile, messages,
+    self, Addresses, Goal, Lock, Remote, Restarter, Rollout, RolloutError, RolloutOutcome, RolloutTiming,
+    StateFile,
 };
-use crate::upgrade::{self, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 
 const OWN_RELEASE: &str = env!("CARGO_PKG_VERSION");
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -111,7 +113,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         let answers = poller.poll().await;
         let survey = answers.survey();
         let Some(first) = survey.reports().next() else {
-            return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));
+            return Err(Failure::unavailable(messages::no_response()));
         };
         let (rollout, addresses) = choose(arguments, &file, &first.cluster, survey.level())?;
         if rollout.goal == Goal::Release(OWN_RELEASE.to_owned()) {
@@ -296,8 +298,8 @@ async fn execute(
     let mut signals = signals().map_err(|error| Failure::failed(error.to_string()))?;
     let asked = select_all(signals.iter_mut().map(|signal| Box::pin(signal.recv())));
     let ended = tokio::select! {
-        ended = upgrade::run(&mut remote, &mut rollout, &pace) => ended,
-        _ = asked => Err(upgrade::abort(&mut remote, &mut rollout).await),
+        ended = rollout::run(&mut remote, &mut rollout, &pace) => ended,
+        _ = asked => Err(rollout::abort(&mut remote, &mut rollout).await),
     };
     let ended = ended.map_err(|error| failure(&error))?;
     let finished = ended == RolloutOutcome::Finished;
@@ -336,7 +338,7 @@ fn outlives_terminal(status: &str) -> bool {
 }
 
 fn failure(error: &RolloutError) -> Failure {
-    let text = messages::halt_reason(error);
+    let text = halt_reason(error);
     match error {
         RolloutError::NoResponse => Failure::unavailable(text),
         RolloutError::Save(_) => Failure::precondition(text),
@@ -354,7 +356,7 @@ fn failure(error: &RolloutError) -> Failure {
 
 fn show(rollout: &Rollout, survey: &Survey, output: &Output) {
     let order: Vec<u64> = rollout.waiting(survey).iter().map(|node| node.0).collect();
-    let mut found = upgrade::current_conditions(survey);
+    let mut found = current_conditions(survey);
     found.retain(|one| {
         one.severity() != Severity::Notice && !matches!(one.kind, Kind::Releases | Kind::RolloutHalted)
     });

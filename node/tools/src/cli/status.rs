@@ -20,8 +20,7 @@ use serde_json::{Value, json};
 use tally::ids::NodeId;
 use tally::units;
 
-use crate::rollout::{Answers, IgnoredConditions, NodePoller, SiteReport, messages};
-use crate::upgrade::RolloutError;
+use crate::poller::{Answers, IgnoredConditions, NodePoller, SiteReport, messages};
 
 /// Interval between the two samples that give the commit rate.
 const PACE_INTERVAL: Duration = Duration::from_millis(500);
@@ -103,7 +102,7 @@ impl Screen {
 
     fn verdict(&self) -> Result<(), Failure> {
         if self.answers.nodes.is_empty() {
-            return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));
+            return Err(Failure::unavailable(messages::no_response()));
         }
         match self.alarms().find(|alarm| alarm.harms_cluster()) {
             Some(alarm) => Err(Failure::unhealthy(messages::line(alarm))),
@@ -275,7 +274,8 @@ mod tests {
 
     use super::*;
     use crate::cli::health::Health;
-    use crate::upgrade::{self, Goal};
+    use crate::poller::gated;
+    use crate::rollout::{Goal, Rollout, blockers};
 
     const SAMPLES: &str = include_str!("../../../../api/contract/src/conditions/samples.json");
 
@@ -338,10 +338,10 @@ mod tests {
                 assert_shown(from_all_nodes(&first), &found, &expected);
             }
             let (survey, rollout) =
-                (from_all_nodes(&first).survey(), upgrade::Rollout::new("c".into(), Goal::Settings));
-            let effect = if !upgrade::blockers(&rollout, &survey, NodeId(4)).is_empty() {
+                (from_all_nodes(&first).survey(), Rollout::new("c".into(), Goal::Settings));
+            let effect = if !blockers(&rollout, &survey, NodeId(4)).is_empty() {
                 "waits"
-            } else if upgrade::gated(&survey, NodeId(1), Gate::Restarted).is_empty() {
+            } else if gated(&survey, NodeId(1), Gate::Restarted).is_empty() {
                 "goes on"
             } else {
                 "halts"

@@ -1,51 +1,14 @@
-//! Messages about a cluster's health and a rollout's progress, in the operator's language.
+//! Messages about a rollout's progress, in the operator's language.
 //!
 //! Invariant: each message about a halted rollout says what to do next.
 
-use api_contract::conditions::{Condition, Kind, Severity};
-use api_contract::dto::cluster::Cluster;
-use node_setup::messages::language;
+use api_contract::conditions::Kind;
 use node_setup::text;
-use serde_json::{Value, json};
 use tally::ids::NodeId;
 
-use crate::upgrade::{Event, Goal, Rollout, RolloutError};
-
-/// A condition as a line of text.
-pub fn line(condition: &Condition) -> String {
-    let text = condition.text(language());
-    match condition.severity() {
-        Severity::Fault | Severity::Warning => text,
-        Severity::Notice => text!("catatan: {text}", "notice: {text}"),
-    }
-}
-
-/// A condition in the output of `--json`.
-pub fn json(condition: &Condition) -> Value {
-    json!({
-        "code": condition.code(),
-        "severity": condition.severity().name(),
-        "node": condition.node,
-        "stops": condition.stops(),
-        "text": condition.text(language()),
-    })
-}
-
-/// Advice for the operator about a node that responds but is not a member; `None` for a member.
-pub fn outsider(id: u64, cluster: &Cluster) -> Option<String> {
-    if cluster.nodes.is_empty() {
-        return Some(text!(
-            "simpul {id} belum dihubungi klasternya; klaster baru menunggu simpul 1, yang mendirikannya",
-            "node {id} has had no contact with its cluster; a new cluster waits for node 1, which founds it"
-        ));
-    }
-    cluster.nodes.iter().all(|member| member.id != id).then(|| {
-        text!(
-            "simpul {id} berjalan tetapi bukan anggota; hentikan, lalu hapus dari proksi dan context.json",
-            "node {id} runs and is not a member; stop it, and take it out of the proxies and context.json"
-        )
-    })
-}
+use super::driver::{Event, RolloutError};
+use super::plan::{Goal, Rollout};
+use crate::poller::messages::{line, no_response};
 
 fn goal(rollout: &Rollout) -> String {
     match &rollout.goal {
@@ -106,10 +69,7 @@ pub fn halt_reason(error: &RolloutError) -> String {
                 "stopped before node {id}: {why}; once that is fixed, run the same command again{waiver}"
             )
         }
-        RolloutError::NoResponse => text!(
-            "tidak ada simpul yang menjawab; periksa --cluster atau --ops",
-            "no node answers; check --cluster or --ops"
-        ),
+        RolloutError::NoResponse => no_response(),
         RolloutError::Silent(NodeId(id), why) => text!(
             "simpul {id} tidak menjawab: {why}; baca lognya dan pulihkan, atau keluarkan simpul itu, lalu jalankan perintah yang sama",
             "node {id} does not answer: {why}; read its log and repair it, or remove it, then run the same command again"

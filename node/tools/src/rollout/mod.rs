@@ -1,18 +1,24 @@
-//! Queries all nodes at their ops listeners and describes the results. Used by `rakit status`, `cluster check`,
-//! `level`, `rollout` and `node`.
+//! Rolling changes to a serving cluster: a new release, new settings or new certificates.
 //!
-//! Invariant: a node is identified by the id that it reports. If an address does not respond, its node id is never
-//! guessed.
+//! Invariant: one node is drained at a time, and only while all other voters are healthy. An interrupted run resumes
+//! from its saved state and a new survey. Any unexpected state stops the run before it touches the next node.
+//!
+//! [`Rollout`] tracks order and progress. [`run`] executes a rollout on a [`Fleet`]; [`Remote`] is the fleet of real
+//! nodes.
 
-mod fleet;
+mod driver;
 mod lock;
 pub mod messages;
-mod poller;
-mod sites;
+mod plan;
+mod remote;
 mod state;
+#[cfg(test)]
+mod tests;
 
-pub use fleet::{Remote, Restarter};
+#[cfg(test)]
+pub(crate) use driver::blockers;
+pub use driver::{Event, Fleet, RolloutError, RolloutOutcome, RolloutTiming, abort, run};
 pub use lock::Lock;
-pub use poller::{Answers, IgnoredConditions, NodeAddress, NodePoller};
-pub use sites::SiteReport;
+pub use plan::{Goal, NodeBaseline, Rollout};
+pub use remote::{Remote, Restarter};
 pub use state::{Addresses, StateFile};

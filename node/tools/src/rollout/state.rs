@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 use tally::Levels;
 use tally::ids::NodeId;
 
-use super::poller::NodeAddress;
-use crate::upgrade::{Goal, NodeBaseline, Rollout};
+use super::plan::{Goal, NodeBaseline, Rollout};
+use crate::poller::NodeAddress;
 
 /// Version of the file that this release writes. Version 1 does not record whether a node is being restarted.
 const VERSION: u32 = 2;

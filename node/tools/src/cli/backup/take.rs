@@ -18,7 +18,7 @@ use super::catalog::{Catalog, Position};
 use super::place::Place;
 use super::source::{Backup, Freshness, Source};
 use crate::data;
-use crate::rollout::NodePoller;
+use crate::poller::NodePoller;
 
 pub(super) struct Request<'a> {
     pub(super) operator: &'a Operator,

@@ -13,7 +13,7 @@ use serde_json::json;
 
 use super::CHANGE_MAX;
 use super::sites::{SiteRisk, plan_promotion};
-use crate::rollout::NodePoller;
+use crate::poller::NodePoller;
 
 /// Longest wait for a learner to become reachable. It is enough for a node that was just started.
 const REACH_MAX: Duration = Duration::from_secs(10);

@@ -17,11 +17,12 @@ use rustix::process::{Pid, Signal};
 use tally::ids::NodeId;
 use tokio::time::Instant;
 
+use super::driver::{Event, Fleet, RolloutError};
 use super::lock::Lock;
 use super::messages;
-use super::poller::NodePoller;
+use super::plan::{Goal, Rollout};
 use super::state::StateFile;
-use crate::upgrade::{Event, Fleet, Goal, Rollout, RolloutError, Survey};
+use crate::poller::{NodePoller, Survey};
 
 const HOOK_POLL_INTERVAL: Duration = Duration::from_millis(50);
 

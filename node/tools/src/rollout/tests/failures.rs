@@ -6,6 +6,7 @@ use tally::ids::NodeId;
 
 use super::super::*;
 use super::fleet::{Key, NEW, OLD, SimulatedFleet, Start, attempt, levels, to_new};
+use crate::poller::NodeReport;
 
 #[tokio::test(start_paused = true)]
 async fn rollout_restarts_no_node_while_a_voter_is_down() {

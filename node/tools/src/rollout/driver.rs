@@ -10,9 +10,8 @@ use node_setup::messages::language;
 use tally::ids::NodeId;
 use tokio::time::{self, Instant};
 
-use super::check::{blockers, gated, of_member};
 use super::plan::Rollout;
-use super::survey::{NodeReport, Survey};
+use crate::poller::{NodeReport, Survey, conditions_without, gated, of_member};
 
 /// Time limit for ending the current node's drain after the operator aborts a rollout.
 const ABORT_MAX: Duration = Duration::from_secs(10);
@@ -389,4 +388,17 @@ impl<F: Fleet> Turn<'_, F> {
         let outage = of_member(survey, report.node).into_iter().find(Condition::is_outage);
         Ok(outage.map(|outage| outage.text(language())))
     }
+}
+
+/// Lists the conditions that block the rollout from working on `node`.
+pub(crate) fn blockers(rollout: &Rollout, survey: &Survey, node: NodeId) -> Vec<Condition> {
+    if rollout.replaces_expired(survey) {
+        return Vec::new();
+    }
+    let own = if rollout.restarts() { gated(survey, node, Gate::Closed) } else { Vec::new() };
+    // Restarting a node that is already down does not reduce availability.
+    if rollout.restarts() && survey.is_down(node) {
+        return own;
+    }
+    conditions_without(survey, node).into_iter().filter(Condition::stops).chain(own).collect()
 }

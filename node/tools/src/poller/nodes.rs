@@ -19,7 +19,8 @@ use node_setup::text;
 use serde::{Deserialize, Serialize};
 use tally::ids::NodeId;
 
-use crate::upgrade::{self, Survey};
+use super::check::current_conditions;
+use super::survey::Survey;
 
 /// A node that does not answer within this time is shown as silent.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
@@ -233,7 +234,7 @@ impl Answers {
     pub fn conditions(&self) -> Vec<Condition> {
         let unasked = self.unasked();
         let is_unasked = |one: &Condition| one.node.is_some_and(|node| unasked.contains(&NodeId(node)));
-        let mut found = upgrade::current_conditions(&self.survey());
+        let mut found = current_conditions(&self.survey());
         found.retain(|one| !(one.kind == Kind::Silent && is_unasked(one)));
         found.retain(|one| one.kind != Kind::NoLeader || self.leader().is_none());
         for one in self.newest().map(conditions::of).unwrap_or_default() {

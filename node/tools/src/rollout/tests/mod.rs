@@ -13,6 +13,7 @@ use tally::ids::NodeId;
 
 use self::fleet::{NEW, PACE, SimulatedFleet, attempt, to_new};
 use super::*;
+use crate::poller::{Survey, conditions_without, current_conditions};
 
 #[tokio::test(start_paused = true)]
 async fn rollout_upgrades_edges_first_and_leader_last() {

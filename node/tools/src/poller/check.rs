@@ -6,7 +6,6 @@ use api_contract::conditions::{self, Condition, Gate, Kind, Severity};
 use api_contract::dto::roles::NodeRole;
 use tally::ids::NodeId;
 
-use super::plan::Rollout;
 use super::survey::Survey;
 
 /// The conditions of the cluster and of all members.
@@ -41,19 +40,6 @@ pub fn conditions_without(survey: &Survey, gone: NodeId) -> Vec<Condition> {
     found
 }
 
-/// Lists the conditions that block the rollout from working on `node`.
-pub(crate) fn blockers(rollout: &Rollout, survey: &Survey, node: NodeId) -> Vec<Condition> {
-    if rollout.replaces_expired(survey) {
-        return Vec::new();
-    }
-    let own = if rollout.restarts() { gated(survey, node, Gate::Closed) } else { Vec::new() };
-    // Restarting a node that is already down does not reduce availability.
-    if rollout.restarts() && survey.is_down(node) {
-        return own;
-    }
-    conditions_without(survey, node).into_iter().filter(Condition::stops).chain(own).collect()
-}
-
 /// The conditions of `node` that have this gate.
 pub(crate) fn gated(survey: &Survey, node: NodeId, gate: Gate) -> Vec<Condition> {
     of_member(survey, node).into_iter().filter(|one| one.gate() == gate).collect()
@@ -67,7 +53,7 @@ fn of_cluster(survey: &Survey) -> Vec<Condition> {
 }
 
 /// The member's own report, and what only its peers can know about it.
-pub(super) fn of_member(survey: &Survey, node: NodeId) -> Vec<Condition> {
+pub(crate) fn of_member(survey: &Survey, node: NodeId) -> Vec<Condition> {
     let is_about = |one: &Condition| one.node == Some(node.0);
     let role = survey.members().find(|(member, _)| *member == node).map(|(_, role)| role);
     let mut found = match survey.node(node).zip(role) {

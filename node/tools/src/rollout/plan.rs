@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use tally::Levels;
 use tally::ids::NodeId;
 
-use super::survey::{NodeReport, Survey};
+use crate::poller::{NodeReport, Survey};
 
 /// The target state of every node. Part of the format of a rollout's state file.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]

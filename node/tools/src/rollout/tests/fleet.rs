@@ -9,6 +9,7 @@ use tally::Levels;
 use tally::ids::NodeId;
 
 use super::super::*;
+use crate::poller::Survey;
 
 pub(super) const OLD: &str = "1.0.0";
 pub(super) const NEW: &str = "1.1.0";
