@@ -8,6 +8,7 @@ mod children;
 mod contestants;
 mod count;
 mod figure;
+mod headline;
 mod outlet;
 mod progress;
 mod wire;
@@ -23,9 +24,10 @@ use tally::organiser::{Organiser, Profile};
 use tally::region::RegionCode;
 
 pub use self::children::{Child, Place};
-pub use self::contestants::{BallotLine, Contestant, Headline};
+pub use self::contestants::{BallotLine, Contestant};
 pub use self::count::{Count, Score};
 pub use self::figure::{Figure, Phrase};
+pub use self::headline::Headline;
 pub use self::outlet::Outlet;
 pub use self::progress::Progress;
 use crate::deciding::{self, Decision};
@@ -191,7 +193,7 @@ impl Standing {
     /// The contestants with the most votes in `count`, which is the region's or a child's. They are several in a tie,
     /// and none before the first vote.
     pub fn leaders(&self, count: &Count) -> Vec<&Contestant> {
-        contestants::leaders(self.contestants(), count)
+        headline::leaders(self.contestants(), count)
     }
 
     /// The sentence that says who leads; `None` before the first vote.

@@ -20,7 +20,7 @@ use store::attachments::TRAILER_BYTES;
 use tally::ids::hex;
 
 use super::place::Place;
-use crate::cli::recover::attachments::{ATTACHMENTS, is_hexadecimal, names, shards};
+use crate::attachment_files::{ATTACHMENTS, is_hexadecimal, names, shards};
 
 /// Subdirectory for copies that are not flushed yet. A node empties it at startup.
 const STAGING: &str = "staging";

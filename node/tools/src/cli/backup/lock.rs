@@ -18,7 +18,7 @@ use node_setup::shutdown::Signals;
 use node_setup::text;
 use signal_hook::consts::{SIGINT, SIGTERM};
 
-use crate::cli::recover::attachments::is_hexadecimal;
+use crate::attachment_files::is_hexadecimal;
 
 pub(super) const LOCKS: &str = "locks";
 /// A lock of this age, by the object store's clock, counts as abandoned by a killed command.

@@ -4,7 +4,7 @@ use clap::Args;
 use node_import::contest_corrections::VotesFollow;
 use node_import::contest_plan::Corrections;
 
-use super::tallies::parse_reason;
+use super::parse_reason;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct CorrectionFlags {

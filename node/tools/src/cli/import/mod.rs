@@ -15,10 +15,10 @@ use clap::Subcommand;
 use node_client::operator::block_on;
 use node_client::output::Output;
 use node_setup::failure::Failure;
+use node_setup::text;
 
 pub(super) use self::corrections::CorrectionFlags;
 pub(super) use self::report::Report;
-pub(super) use self::tallies::parse_reason;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Verb {
@@ -65,4 +65,10 @@ pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
             Verb::Accounts(arguments) => accounts::run(arguments, output).await,
         }
     })
+}
+
+pub(super) fn parse_reason(text: &str) -> Result<String, String> {
+    let fits = !text.trim().is_empty() && text.len() <= tally::command::REASON_BYTES_MAX;
+    fits.then(|| text.to_owned())
+        .ok_or_else(|| text!("harus 1 sampai 2.000 bita", "must be 1 to 2,000 bytes"))
 }

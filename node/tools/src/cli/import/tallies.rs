@@ -19,6 +19,7 @@ use node_setup::text;
 use serde_json::json;
 use tokio::time::Instant;
 
+use super::parse_reason;
 use super::report::Report;
 use super::source::{TableSource, warn_of_no_rows};
 
@@ -86,12 +87,6 @@ enum Allowed {
 
 fn parse_in_flight(text: &str) -> Result<usize, String> {
     text.parse().ok().filter(|number| (1..=64).contains(number)).ok_or_else(|| "1..64".to_owned())
-}
-
-pub(in crate::cli) fn parse_reason(text: &str) -> Result<String, String> {
-    let fits = !text.trim().is_empty() && text.len() <= tally::command::REASON_BYTES_MAX;
-    fits.then(|| text.to_owned())
-        .ok_or_else(|| text!("harus 1 sampai 2.000 bita", "must be 1 to 2,000 bytes"))
 }
 
 pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {

@@ -23,9 +23,9 @@ use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::ids::{NodeId, hex};
 
 use super::assessment::{RecoveryAssessment, assess, known, shown};
-use super::attachments::carry_over;
 use super::bad_entries::{self, EntryLimit, Selection};
 use super::plan::{cost, majority_lives, may_be_lost_after, none_is_sound};
+use crate::attachment_files::carry_over;
 use crate::cli::restore::{count_lost_attachments, lost_attachments_line, member, sessions_line};
 use crate::data;
 

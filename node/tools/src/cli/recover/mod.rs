@@ -6,7 +6,6 @@
 
 mod apply;
 mod assessment;
-pub(crate) mod attachments;
 mod bad_entries;
 mod plan;
 

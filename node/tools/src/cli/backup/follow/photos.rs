@@ -22,11 +22,11 @@ use tally::ids::{AttachmentId, hex};
 use tokio::sync::{Notify, mpsc};
 
 use super::{Arguments, nodes};
+use crate::attachment_files::{ATTACHMENTS, names};
 use crate::cli::backup::attachments::{TRANSFERS_MAX, is_intact};
 use crate::cli::backup::log_files::store_file;
 use crate::cli::backup::place::Place;
 use crate::cli::backup::source::Source;
-use crate::cli::recover::attachments::{ATTACHMENTS, names};
 
 const PATH: &str = "/api/v1/backup/attachments";
 /// Photos that wait for their copy: 3 MiB of ids. A comparison finds those beyond.

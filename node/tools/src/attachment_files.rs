@@ -1,5 +1,5 @@
-//! Links or copies attachments from the surviving nodes into the new data directory. Attachments are not part of the
-//! replicated state, and only the survivors have them.
+//! Lists the attachments in a data directory, and carries them over into a new one. Attachments are not part of the
+//! replicated state, so after a recovery only the surviving nodes have them.
 //!
 //! Invariant: the old data directories keep every attachment, and the new directory gets the same bytes under the same
 //! name. Hard links are safe, because only the virus scan result in an attachment's file ever changes.
@@ -15,7 +15,7 @@ use rustix::fs::syncfs;
 pub(crate) const ATTACHMENTS: &str = "blobs";
 
 /// Links or copies the attachments of an old data directory into a new one. Returns how many were added.
-pub(super) fn carry_over(old: &Path, new: &Path) -> io::Result<u64> {
+pub(crate) fn carry_over(old: &Path, new: &Path) -> io::Result<u64> {
     let (old, new) = (old.join(ATTACHMENTS), new.join(ATTACHMENTS));
     let mut taken = 0_u64;
     for shard in &shards(&old)? {
