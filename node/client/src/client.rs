@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api_contract::client::{Call, CallResponse, ClientError, ClientSettings};
+use api_contract::dto::status::Status;
 use api_contract::error::ProblemBody;
 use futures_util::future::BoxFuture;
 use http::Method;
@@ -163,6 +164,17 @@ impl Client {
             Err(CallError::Problem(problem)) if problem.status == 404 => Ok(None),
             response => response.map(Some),
         }
+    }
+
+    /// [`Self::find`] for `/api/v1/{path}`, which has no query. The page reflects all earlier writes.
+    pub async fn find_current<V: DeserializeOwned>(&self, path: &str) -> Result<Option<V>, Failure> {
+        let page = self.find(&format!("/api/v1/{path}?consistency=linearizable")).await?;
+        Ok(page.map(|page| page.value))
+    }
+
+    /// The cluster's status. Its index covers all earlier writes.
+    pub async fn status(&self) -> Result<CallResponse<Status>, CallError> {
+        self.get("/api/v1/status?consistency=linearizable").await
     }
 
     /// Sends a POST, with a new idempotency key if none is given. Reuse a key only with the same body.

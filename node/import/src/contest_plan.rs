@@ -18,7 +18,6 @@ use node_client::client::Client;
 use node_client::table_file::localised;
 use node_setup::failure::Failure;
 use node_setup::text;
-use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tally::contest::Contest;
 use tally::contest_changes::contest_changes;
@@ -61,14 +60,10 @@ pub struct ContestPlan<'r> {
     pub warnings: Vec<String>,
 }
 
-async fn find<V: DeserializeOwned>(client: &Client, path: &str) -> Result<Option<V>, Failure> {
-    Ok(client.find(&format!("/api/v1/{path}?consistency=linearizable")).await?.map(|page| page.value))
-}
-
 /// Whether the contest or its election is compared with an earlier election.
 async fn has_earlier_results(client: &Client, page: &ContestPage) -> Result<bool, Failure> {
     for id in page.election.iter().chain([&page.contest.id]) {
-        let earlier = find::<EarlierPage>(client, &format!("earlier-results/{id}/0")).await?;
+        let earlier = client.find_current::<EarlierPage>(&format!("earlier-results/{id}/0")).await?;
         if earlier.is_some_and(|earlier| !earlier.results.is_empty()) {
             return Ok(true);
         }
@@ -97,7 +92,7 @@ impl<'r> ContestPlan<'r> {
                 plan.unchanged += 1;
                 continue;
             }
-            let page = find::<ContestPage>(client, &format!("contests/{id}")).await?;
+            let page = client.find_current::<ContestPage>(&format!("contests/{id}")).await?;
             if let Some(page) = page.filter(|page| page.election.as_deref() != Some(id.as_str())) {
                 if contest_changes(&as_stored(&page.contest)?, &contest).is_empty() {
                     plan.unchanged += 1;
@@ -138,7 +133,7 @@ impl<'r> ContestPlan<'r> {
             self.unchanged += 1;
             return Ok(());
         };
-        let results = find::<ResultsPage>(client, &format!("results/{id}/0")).await?;
+        let results = client.find_current::<ResultsPage>(&format!("results/{id}/0")).await?;
         let has_forms = results.is_some_and(|results| results.as_of.version > 0);
         let Correction { before, after, reinstated, disqualified, is_renumbered, warnings } =
             correction(page, value, key, votes_follow, has_forms)?;

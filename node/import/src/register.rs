@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use api_contract::dto::master::{Defined, RegionsBody};
 use api_contract::dto::regions::{RegionChild, RegionPage};
-use api_contract::dto::status::Status;
 use api_contract::routes::OfficerCall;
 use api_loading::register::{Register, check_station_count};
 use api_loading::{Comparison, halves};
@@ -46,7 +45,7 @@ pub async fn compare(
     register: Register,
     progress: &ProgressBar,
 ) -> Result<Comparison, Failure> {
-    let status = client.get::<Status>("/api/v1/status?consistency=linearizable").await?;
+    let status = client.status().await?;
     let index = status.index.unwrap_or_default();
     let fetch = |code| async move {
         let path = format!("/api/v1/regions/{code}?consistency=local&min_index={index}");

@@ -4,7 +4,6 @@
 
 use std::collections::BTreeSet;
 
-use api_contract::dto::status::Status;
 use api_loading::Change;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use indicatif::ProgressBar;
@@ -86,7 +85,7 @@ impl<'i> Import<'i> {
         feed: &Feed<'_>,
     ) -> Result<(), Failure> {
         let layout = feed.layout;
-        let status = client.get::<Status>("/api/v1/status?consistency=linearizable").await?;
+        let status = client.status().await?;
         let keys = Uuid::new_v5(&Uuid::NAMESPACE_URL, format!("rakit://{}", status.value.cluster).as_bytes());
         let sender =
             &Sender { client, plan, contest, layout, keys, before: status.index.unwrap_or_default() };

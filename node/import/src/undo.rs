@@ -3,7 +3,6 @@
 //! Invariant: the cluster alone knows what an import wrote. The summary counts each of its forms exactly once.
 
 use api_contract::dto::imports::{ImportedForm, ImportedForms, UndoBody, UndoStatus};
-use api_contract::dto::status::Status;
 use indicatif::ProgressBar;
 use node_client::client::Client;
 use node_setup::failure::Failure;
@@ -13,7 +12,6 @@ use uuid::Uuid;
 
 /// Forms of one request: as many as in one batch of an import.
 const PAGE_FORMS: usize = 500;
-const STATUS_PATH: &str = "/api/v1/status?consistency=linearizable";
 
 /// A random identifier for a new import.
 pub fn new_id() -> ImportId {
@@ -51,7 +49,7 @@ pub struct Undo<'u> {
 impl<'u> Undo<'u> {
     /// Without a `reason`, the run stores nothing.
     pub async fn new(client: &'u Client, import: ImportId, reason: Option<String>) -> Result<Self, Failure> {
-        let status = client.get::<Status>(STATUS_PATH).await?;
+        let status = client.status().await?;
         let body = reason.map(|reason| UndoBody { reason });
         Ok(Self { client, import, body, before: status.index.unwrap_or_default() })
     }

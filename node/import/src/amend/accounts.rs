@@ -40,10 +40,11 @@ pub async fn follow(amender: &Amender<'_>, from: &str) -> Result<Vec<Change>, Fa
 /// because the target station already has officers.
 async fn successor(amender: &Amender<'_>, scope: &str) -> Result<Option<String>, Failure> {
     let closure = if StationCode::parse(scope).is_some() {
-        let page = amender.find::<StationPage>(&format!("stations/{scope}")).await?;
+        let page = amender.client.find_current::<StationPage>(&format!("stations/{scope}")).await?;
         page.and_then(|page| page.closure).filter(|closure| closure.cause == "moved")
     } else {
-        amender.find::<RegionPage>(&format!("regions/{scope}")).await?.and_then(|page| page.closure)
+        let page = amender.client.find_current::<RegionPage>(&format!("regions/{scope}")).await?;
+        page.and_then(|page| page.closure)
     };
     Ok(closure.and_then(|closure| closure.successor))
 }

@@ -10,7 +10,6 @@ use api_contract::dto::amendments::{AmendmentEntry, AmendmentsBody};
 use api_contract::dto::master::Defined;
 use node_client::client::Client;
 use node_setup::failure::Failure;
-use serde::de::DeserializeOwned;
 
 /// Sends amendments, all with the same stated reason.
 pub struct Amender<'a> {
@@ -26,12 +25,5 @@ impl<'a> Amender<'a> {
     pub async fn send(&self, amendments: Vec<AmendmentEntry>) -> Result<Defined, Failure> {
         let body = AmendmentsBody { reason: self.reason.to_owned(), amendments };
         Ok(self.client.post("/api/v1/master/amendments", &body, None).await?.value)
-    }
-
-    /// Sends a linearizable GET for `/api/v1/{path}`, so the response reflects all earlier amendments. Returns `None`
-    /// for a 404.
-    pub async fn find<V: DeserializeOwned>(&self, path: &str) -> Result<Option<V>, Failure> {
-        let page = self.client.find(&format!("/api/v1/{path}?consistency=linearizable")).await?;
-        Ok(page.map(|page| page.value))
     }
 }

@@ -49,7 +49,7 @@ fn missing(code: RegionCode) -> Failure {
 }
 
 async fn page(amender: &Amender<'_>, code: RegionCode) -> Result<Option<RegionPage>, Failure> {
-    amender.find(&format!("regions/{code}")).await
+    amender.client.find_current(&format!("regions/{code}")).await
 }
 
 impl Plan {
@@ -219,7 +219,7 @@ fn new_codes(
 /// Refuses a move if the target region lacks a kind of contest that the source region has.
 pub async fn check_ballots(amender: &Amender<'_>, from: RegionCode, to: RegionCode) -> Result<(), Failure> {
     let contests = async |code: RegionCode| {
-        let page = amender.find::<CatalogPage>(&format!("catalog/{code}")).await?;
+        let page = amender.client.find_current::<CatalogPage>(&format!("catalog/{code}")).await?;
         page.map(|page| page.contests).ok_or_else(|| missing(code))
     };
     let (before, after) = (contests(from).await?, contests(to).await?);

@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};
 
 use api_contract::dto::regions::{RegionChild, RegionPage};
-use api_contract::dto::status::Status;
 use api_loading::register::station_code;
 use futures_util::stream::{self, StreamExt as _};
 use node_client::client::Client;
@@ -32,7 +31,7 @@ async fn each_page(
     codes: Vec<RegionCode>,
     mut visit: impl FnMut(&RegionPage),
 ) -> Result<(), Failure> {
-    let status = client.get::<Status>("/api/v1/status?consistency=linearizable").await?;
+    let status = client.status().await?;
     let index = status.index.unwrap_or_default();
     let fetch = |code: RegionCode| async move {
         client

@@ -73,8 +73,8 @@ impl Sender<'_> {
     /// once, as a correction.
     pub(super) async fn compare(&self, mut submission: Submission) -> Result<Step, Failure> {
         let BatchItem { station, contest, .. } = &submission.item;
-        let path = format!("/api/v1/stations/{station}/{contest}?consistency=linearizable");
-        let Some(page) = self.client.find::<TallyPage>(&path).await?.map(|page| page.value) else {
+        let path = format!("stations/{station}/{contest}");
+        let Some(page) = self.client.find_current::<TallyPage>(&path).await? else {
             return Ok(Step::Done(submission.without_station()));
         };
         let Some(stored) = &page.form else {

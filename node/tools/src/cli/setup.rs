@@ -11,7 +11,6 @@ use api_contract::dto::amendments::AmendmentEntry;
 use api_contract::dto::contests::Contest;
 use api_contract::dto::master::Defined;
 use api_contract::dto::regions::RegionPage;
-use api_contract::dto::status::Status;
 use api_loading::Comparison;
 use api_loading::accounts::AccountList;
 use clap::Args;
@@ -144,7 +143,7 @@ fn read(arguments: &Arguments, output: &Output) -> Result<Election, Failure> {
 
 async fn load(arguments: &Arguments, election: &Election, output: &Output) -> Result<(), Failure> {
     let client = arguments.connection.officer_for_master_data(PATIENCE)?;
-    let url = card_address(arguments.url.clone().or(status(&client).await?.common_url))?;
+    let url = card_address(arguments.url.clone().or(client.status().await?.value.common_url))?;
     let bar = progress(None);
     let comparison = register::compare(&client, election.stations.register(), &bar).await?;
     refuse_orphans(&comparison)?;
@@ -186,7 +185,7 @@ async fn load(arguments: &Arguments, election: &Election, output: &Output) -> Re
         cards,
         created: steps.iter().map(|step| step.created).sum(),
         changed: steps.iter().map(|step| step.changed).sum(),
-        rehearsal: status(&client).await?.rehearsal.is_some(),
+        rehearsal: client.status().await?.value.rehearsal.is_some(),
     };
     if arguments.rehearsal && !summary.rehearsal {
         output.warn(&text!(
@@ -197,10 +196,6 @@ async fn load(arguments: &Arguments, election: &Election, output: &Output) -> Re
     warn_of_other_stations(&client, election, output).await?;
     summary.print(arguments, election, output);
     Ok(())
-}
-
-async fn status(client: &Client) -> Result<Status, Failure> {
-    Ok(client.get::<Status>("/api/v1/status?consistency=linearizable").await?.value)
 }
 
 /// Warns of stored stations that the file lacks. The count would wait for their forms, and their cards stay valid.

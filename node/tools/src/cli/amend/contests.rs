@@ -100,7 +100,7 @@ async fn amend(one: &OneContest, amendment: AmendmentEntry, output: &Output) -> 
     let amender = Amender::new(&client, &one.why.reason);
     let council = council(&amender, &one.contest).await?;
     let estimate = async || match &council {
-        Some(council) => amender.find::<SeatsPage>(&format!("seats/{council}")).await,
+        Some(council) => amender.client.find_current::<SeatsPage>(&format!("seats/{council}")).await,
         None => Ok(None),
     };
     let had_estimate = estimate().await?.is_some();
@@ -129,7 +129,7 @@ async fn amend(one: &OneContest, amendment: AmendmentEntry, output: &Output) -> 
 
 /// Disqualifies the same persons and parties in the successor. The node does that only where the identifier is the same.
 async fn keep_disqualified(amender: &Amender<'_>, retired: &str, successor: &Contest) -> Result<(), Failure> {
-    let Some(page) = amender.find::<ContestPage>(&format!("contests/{retired}")).await? else {
+    let Some(page) = amender.client.find_current::<ContestPage>(&format!("contests/{retired}")).await? else {
         return Ok(());
     };
     for (option, reason) in inherited_marks(&page, &as_stored(successor)?)? {
@@ -142,7 +142,7 @@ async fn keep_disqualified(amender: &Amender<'_>, retired: &str, successor: &Con
 /// Identifies the council that a contest elects, as `election/region`, for example `pdpr/0`.
 async fn council(amender: &Amender<'_>, contest: &str) -> Result<Option<String>, Failure> {
     let Some(id) = ContestId::parse(contest) else { return Ok(None) };
-    let page = amender.find::<ContestPage>(&format!("contests/{id}")).await?;
+    let page = amender.client.find_current::<ContestPage>(&format!("contests/{id}")).await?;
     Ok(page.and_then(|ContestPage { contest, .. }| {
         let level = Kind::of(&contest.kind)?.council?;
         let region = RegionCode::parse(&contest.region)?.ancestry().find(|above| above.level() == level)?;

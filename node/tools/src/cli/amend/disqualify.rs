@@ -48,10 +48,8 @@ fn parse_region(text: &str) -> Result<RegionCode, String> {
 
 async fn page(amender: &Amender<'_>, id: &str) -> Result<ContestPage, Failure> {
     let unknown = || Failure::usage(text!("pemilihan {id} tidak ada", "there is no contest {id}"));
-    amender
-        .find(&format!("contests/{}", ContestId::parse(id).ok_or_else(unknown)?))
-        .await?
-        .ok_or_else(unknown)
+    let path = format!("contests/{}", ContestId::parse(id).ok_or_else(unknown)?);
+    amender.client.find_current(&path).await?.ok_or_else(unknown)
 }
 
 /// The ids of the affected contests: the named contest or, if an election is named, its constituencies in `--region`.

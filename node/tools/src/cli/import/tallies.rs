@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use api_contract::dto::master::Defined;
-use api_contract::dto::status::Status;
 use api_loading::Comparison;
 use clap::{Args, ValueEnum};
 use node_client::client::Client;
@@ -167,7 +166,7 @@ async fn check_origin(
     if !needs_rehearsal && !needs_demo {
         return Ok(());
     }
-    let status = client.get::<Status>("/api/v1/status?consistency=linearizable").await?.value;
+    let status = client.status().await?.value;
     if needs_demo && status.demo.is_none() {
         return Err(Failure::usage(text!(
             "{name}: ini ekspor demo dengan angka rekaan, dan klaster ini bukan demo. Tidak ada yang disimpan; --allow demo menghitungnya sebagai hasil sebenarnya",
