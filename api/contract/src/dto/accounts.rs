@@ -33,7 +33,6 @@ pub struct AccountEntry {
     /// Whether the account has a second factor.
     pub second_factor: bool,
     /// Account number. The account's SMS code starts with this number.
-    #[serde(default)]
     pub number: u64,
 }
 

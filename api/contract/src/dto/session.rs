@@ -85,10 +85,8 @@ pub struct OwnStation {
     /// Name.
     pub name: String,
     /// Name of its village.
-    #[serde(default)]
     pub village: String,
     /// Name of its district.
-    #[serde(default)]
     pub district: String,
     /// State of its form, `absent` if none.
     #[schema(value_type = sets::StationState)]

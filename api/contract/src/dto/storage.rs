@@ -108,6 +108,5 @@ pub struct BucketScrub {
     /// Number of referenced attachments that have only damaged or unreadable copies.
     pub damaged: u64,
     /// Number of intact attachments without a verdict of the virus scanner. Only the node that scrubs reports them.
-    #[serde(default)]
     pub unscanned: u64,
 }

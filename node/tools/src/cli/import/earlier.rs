@@ -69,15 +69,8 @@ async fn stored(
 ) -> Result<Totals, Failure> {
     let (mut stored, mut others) = (Totals::new(), BTreeSet::new());
     for region in regions {
-        let path = format!("/api/v1/earlier-results/{contest}/{region}?consistency=linearizable");
-        let page = client.find::<EarlierPage>(&path).await?;
-        if page.is_none() && region == RegionCode::NATION {
-            output.warn(&text!(
-                "simpul ini tidak menunjukkan muatan sebelumnya; jumlah di atas wilayah berkas hanya dari berkas ini",
-                "this node does not show earlier loads; the sums above the file's regions are of this file alone"
-            ));
-        }
-        for result in page.map(|page| page.value.results).unwrap_or_default() {
+        let page = client.find_current::<EarlierPage>(&format!("earlier-results/{contest}/{region}")).await?;
+        for result in page.map(|page| page.results).unwrap_or_default() {
             if same_name(&result.name, name) {
                 stored.extend(RegionCode::parse(&result.code).map(|code| (code, result.contestants)));
             } else {
