@@ -10,6 +10,7 @@ use api_contract::dto::stations::Attachment;
 use api_contract::dto::storage::StorageBody;
 use api_contract::dto::text::parse_hex;
 use api_contract::error::{Code, Problem};
+use api_contract::media::extension;
 use api_desk::intake::{self, UploadHeaders};
 use api_http::address::ClientAddress;
 use api_reads::ports::{AttachmentError, AttachmentInfo, Content};
@@ -124,7 +125,7 @@ fn headers(headers: &mut HeaderMap, info: &AttachmentInfo) {
     headers.insert(CONTENT_LENGTH, HeaderValue::from(info.size));
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=31536000, immutable"));
     headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static("default-src 'none'; sandbox"));
-    let name = format!("attachment; filename=\"{sha256}.{}\"", info.media_type.extension());
+    let name = format!("attachment; filename=\"{sha256}.{}\"", extension(info.media_type));
     for (header, text) in [(CONTENT_DISPOSITION, name), (ETAG, format!("\"{sha256}\""))] {
         headers.extend(HeaderValue::from_str(&text).ok().map(|value| (header, value)));
     }

@@ -8,12 +8,6 @@ use store::{AttachmentMetadata, Scan, ScanResult};
 use tally::ids::AttachmentId;
 
 pub(super) fn about(media_type: MediaType, scan: Option<AttachmentScan>) -> AttachmentMetadata {
-    let media_type = match media_type {
-        MediaType::Jpeg => store::MediaType::Jpeg,
-        MediaType::Png => store::MediaType::Png,
-        MediaType::Webp => store::MediaType::Webp,
-        MediaType::Pdf => store::MediaType::Pdf,
-    };
     let scan = scan.map(|AttachmentScan { at, engine, clean }| {
         let verdict = if clean { ScanResult::Clean } else { ScanResult::Infected };
         Scan { at, engine, verdict }
@@ -22,18 +16,12 @@ pub(super) fn about(media_type: MediaType, scan: Option<AttachmentScan>) -> Atta
 }
 
 pub(super) fn info(id: AttachmentId, size: u64, about: &AttachmentMetadata) -> AttachmentInfo {
-    let media_type = match about.media_type {
-        store::MediaType::Jpeg => MediaType::Jpeg,
-        store::MediaType::Png => MediaType::Png,
-        store::MediaType::Webp => MediaType::Webp,
-        store::MediaType::Pdf => MediaType::Pdf,
-    };
     let scan = about.scan.as_ref().map(|scan| AttachmentScan {
         at: scan.at,
         engine: scan.engine.clone(),
         clean: scan.verdict == ScanResult::Clean,
     });
-    AttachmentInfo { id, size, media_type, scan }
+    AttachmentInfo { id, size, media_type: about.media_type, scan }
 }
 
 pub(super) fn from_nodes(error: AttachmentFailure) -> AttachmentError {

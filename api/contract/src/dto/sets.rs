@@ -103,7 +103,7 @@ closed_sets! {
     ComplaintState = [COMPLAINT_OPEN].into_iter().chain(verdicts());
 
     /// The media type of an attachment.
-    MediaType = media::MediaType::ALL.map(|(_, name, _)| name);
+    MediaType = media::ALL.map(media::MediaType::name);
     /// The virus scanner's result for a stored upload.
     ScanResult = ["clean"];
     /// The state of a node's attachment rescan.

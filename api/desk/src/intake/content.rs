@@ -57,7 +57,7 @@ pub(super) fn clean(media_type: MediaType, bytes: Bytes) -> Result<(MediaType, B
 pub(super) const SNIFFED_BYTES: usize = 12;
 
 pub(super) fn sniff(first: &[u8]) -> Option<MediaType> {
-    MediaType::parse(tally::attachment::MediaType::detect(first)?.name())
+    MediaType::detect(first)
 }
 
 #[cfg(test)]

@@ -75,7 +75,7 @@ impl UploadHeaders {
     pub fn read(headers: &HeaderMap) -> Result<Self, Problem> {
         let kind = headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
         let kind = kind.split(';').next().unwrap_or_default().trim();
-        let media_type = MediaType::parse(kind);
+        let media_type = MediaType::parse(&kind.to_ascii_lowercase());
         if media_type.is_none() && !kind.eq_ignore_ascii_case("application/octet-stream") {
             return Err(wrong_type());
         }
