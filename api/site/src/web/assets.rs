@@ -9,7 +9,7 @@ use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 
-use super::entry::minify::{minified, minified_style, without_comment_lines};
+use super::minify::{minified, minified_style, without_comment_lines};
 use crate::page::{Kind, Page};
 
 #[derive(Clone, Debug)]

@@ -26,6 +26,7 @@ mod hemicycle;
 mod kiosk;
 mod labels;
 pub mod lapor;
+mod minify;
 mod navigation;
 mod notice;
 mod number;

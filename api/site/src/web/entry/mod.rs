@@ -17,13 +17,12 @@ use http::{HeaderValue, header};
 use parking_lot::Mutex;
 use tally::organiser::Organiser;
 
-use self::minify::{minified, minified_style, without_comment_lines};
 use super::embedded::{self, SCRIPT, Source, sources};
 use super::errors::file_not_found;
+use super::minify::{minified, minified_style, without_comment_lines};
 use crate::page::{Kind, Page};
 
 mod branding;
-pub(super) mod minify;
 #[cfg(test)]
 mod tests;
 

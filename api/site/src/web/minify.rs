@@ -5,7 +5,7 @@
 /// A space next to one of these separates no tokens.
 const PUNCTUATION: &str = ",;:=(){}[]?&|<>\"";
 
-pub(in crate::web) fn minified(script: &str) -> String {
+pub(super) fn minified(script: &str) -> String {
     if has_multiline_template(script) {
         return script.to_owned();
     }
@@ -21,14 +21,14 @@ pub(in crate::web) fn minified(script: &str) -> String {
 }
 
 /// Removes the spaces around declarations and combinators. The style sheet has no string with these characters.
-pub(in crate::web) fn minified_style(style: &str) -> String {
+pub(super) fn minified_style(style: &str) -> String {
     let joined: String = style.lines().map(str::trim).collect();
     let spaced = [": ", "; ", ", ", " {", "{ ", " }", " > ", " ~ "];
     spaced.into_iter().fold(joined, |text, sign| text.replace(sign, sign.trim())).replace(";}", "}")
 }
 
 /// Removes comment lines, empty lines and indentation.
-pub(in crate::web) fn without_comment_lines(script: &str) -> String {
+pub(super) fn without_comment_lines(script: &str) -> String {
     if has_multiline_template(script) {
         return script.to_owned();
     }
