@@ -8,3 +8,4 @@ pub mod cli;
 pub mod data;
 pub mod poller;
 pub mod rollout;
+mod scratch;

@@ -11,8 +11,7 @@ use store::backup::{BackupDirectory, BackupManifest, Fault, VerifiedBackup};
 
 use super::catalog::how_to_give_up;
 use super::place::{Archived, Place};
-use super::scratch;
-use crate::data;
+use crate::{data, scratch};
 
 /// A backup that was verified, and the directory it is in.
 pub struct BackupCheck {

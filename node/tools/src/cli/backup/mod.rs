@@ -12,7 +12,6 @@ mod log_files;
 mod log_survey;
 mod place;
 mod point;
-mod scratch;
 mod source;
 mod take;
 mod typed_time;

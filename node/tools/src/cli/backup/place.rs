@@ -18,8 +18,7 @@ use store::backup::{BACKUP_FORMAT, BackupDirectory, BackupManifest, BackupObject
 use tally::ids::hex;
 
 use super::lock::{LOCKS, Lock};
-use super::scratch;
-use crate::data;
+use crate::{data, scratch};
 
 pub(super) const FORMAT: &str = "FORMAT";
 /// Size limit for a downloaded manifest. A larger one is truncated, and then counts as damaged.

@@ -19,7 +19,8 @@ use super::check::{BackupCheck, check};
 use super::log_files::{Continuation, LogFolder};
 use super::log_survey::gap_line;
 use super::place::Place;
-use super::{scratch, typed_time};
+use super::typed_time;
+use crate::scratch;
 
 /// The options that choose a state.
 #[derive(Debug, Args)]

@@ -1,8 +1,6 @@
 //! Log entries that cannot be applied: `plan` finds them, and `apply` leaves them out.
 
 use std::collections::BTreeSet;
-use std::fs::Permissions;
-use std::os::unix::fs::PermissionsExt as _;
 
 use clap::Args;
 use node_setup::failure::Failure;
@@ -11,10 +9,9 @@ use serde_json::{Value, json};
 use store::restore::{BAD_ENTRIES_MAX, BadEntry, Survivor};
 use store::{LogId, Payload, RocksDisk};
 use tally::epoch::Omissions;
-use tempfile::Builder;
 
-use super::assessment::{RecoveryAssessment, shown};
-use crate::data;
+use super::assessment::RecoveryAssessment;
+use crate::{data, scratch};
 
 #[derive(Clone, Copy, Debug, Args)]
 pub(in crate::cli) struct EntryLimit {
@@ -76,16 +73,7 @@ impl Selection {
 /// Applies the best survivor's log in a temporary directory.
 pub(super) fn find(assessment: &RecoveryAssessment, limit: EntryLimit) -> Result<Vec<BadEntry>, Failure> {
     let Some(best) = assessment.best() else { return Ok(Vec::new()) };
-    // Only its owner may read the directory, because the state holds password hashes.
-    let scratch =
-        Builder::new().prefix("rakit-scratch-").permissions(Permissions::from_mode(0o700)).tempdir();
-    let scratch = scratch.map_err(|error| {
-        let parent = shown(&std::env::temp_dir());
-        Failure::failed(text!(
-            "tidak dapat membuat direktori sementara di {parent} ({error}); arahkan TMPDIR ke direktori yang dapat ditulisi",
-            "cannot create a temporary directory in {parent} ({error}); set TMPDIR to a writable directory"
-        ))
-    })?;
+    let scratch = scratch::create()?;
     best.bad_entries(&RocksDisk::new(scratch.path()), limit.work_max()).map_err(|error| data::refused(&error))
 }
 

@@ -1,15 +1,22 @@
-//! A temporary directory that only its owner can read, because backups contain password hashes.
+//! A temporary directory that only its owner can read, because the state contains password hashes.
 
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 
 use node_setup::failure::Failure;
+use node_setup::text;
 use tempfile::{Builder, TempDir};
 
-pub(super) fn create() -> Result<TempDir, Failure> {
+pub(crate) fn create() -> Result<TempDir, Failure> {
     let created =
         Builder::new().prefix("rakit-scratch-").permissions(Permissions::from_mode(0o700)).tempdir();
-    created.map_err(|error| Failure::failed(error.to_string()))
+    created.map_err(|error| {
+        let parent = std::env::temp_dir().display().to_string();
+        Failure::failed(text!(
+            "tidak dapat membuat direktori sementara di {parent} ({error}); arahkan TMPDIR ke direktori yang dapat ditulisi",
+            "cannot create a temporary directory in {parent} ({error}); set TMPDIR to a writable directory"
+        ))
+    })
 }
 
 #[cfg(test)]
