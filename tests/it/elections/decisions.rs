@@ -5,6 +5,7 @@ use tests::cluster::Cluster;
 use tests::wait;
 
 use super::{BANDUNG, counted, example};
+use crate::import::verify_site;
 
 async fn read(cluster: &Cluster, path: &str) -> Value {
     cluster.public(0, &format!("/api/v1/{path}?consistency=linearizable")).await.expect_status(200).json()
@@ -17,11 +18,6 @@ async fn seats(cluster: &Cluster) -> [u64; 3] {
 
 async fn run(cluster: &Cluster, words: &str, code: i32) -> kit::command::CommandOutput {
     cluster.rakit_json(&words.split(' ').collect::<Vec<_>>()).await.expect_code(code)
-}
-
-async fn verify(cluster: &Cluster, site: &str) -> kit::command::CommandOutput {
-    let keys = cluster.write("keys", &cluster.public(0, "/log/keys").await.text);
-    tests::program::rakit(["verify", "results", site, "--keys", &keys, "--strict", "--json"]).await
 }
 
 #[tokio::test]
@@ -60,7 +56,7 @@ async fn seat_estimate_changes_after_a_revote_and_a_disqualification() {
     cluster.equal_state().await;
     cluster.signed_by_all(4).await;
     for node in cluster.nodes() {
-        let report = verify(&cluster, &node.public).await.expect_code(0).json();
+        let report = verify_site(&cluster, &node.public).await.expect_code(0).json();
         assert_eq!(report["disqualified"], json!(["pdpr-3201/2", "pdpr-3205/2"]));
     }
     run(&cluster, &disqualify.replace("disqualify", "reinstate"), 0).await;
@@ -108,7 +104,7 @@ async fn disqualification_affects_only_its_own_constituency() {
     cluster.signed_by_all(3).await;
     let site = cluster.folder().join("situs").display().to_string();
     run(&cluster, &format!("publish --dir {site} --depth village"), 0).await;
-    verify(&cluster, &site).await.expect_code(0);
+    verify_site(&cluster, &site).await.expect_code(0);
     let list = cluster.public(0, "/api/v1/contests").await.text;
     let path = std::path::Path::new(&site).join("current/api/v1/results/pdpr/0");
     let page = [path.clone(), path.join("index.json"), path.with_extension("json")]
@@ -117,7 +113,7 @@ async fn disqualification_affects_only_its_own_constituency() {
         .unwrap();
     let forged = std::fs::read_to_string(&page).unwrap().replace(r#""2":80"#, r#""2":155"#);
     tests::program::write_file(&page, &forged);
-    assert!(verify(&cluster, &site).await.stdout.contains("counted_votes.2"));
+    assert!(verify_site(&cluster, &site).await.stdout.contains("counted_votes.2"));
     let refused = cluster.rakit_json(&["import", "contests", &cluster.write("semua.json", &list)]).await;
     assert!(refused.expect_code(1).stderr.contains("contests disqualify"));
 }

@@ -56,6 +56,5 @@ async fn pages_name_the_deciding_rule_and_pass_verification() {
     cluster.signed_by_all(5).await;
     let site = cluster.folder().join("situs").display().to_string();
     cluster.rakit_json(&["publish", "--dir", &site, "--depth", "village"]).await.expect_code(0);
-    let keys = cluster.write("keys", &cluster.public(0, "/log/keys").await.text);
-    tests::program::rakit(["verify", "results", &site, "--keys", &keys, "--strict"]).await.expect_code(0);
+    crate::import::verify_site(&cluster, &site).await.expect_code(0);
 }

@@ -5,9 +5,8 @@ use kit::form;
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
 use tests::files::write_bytes;
-use tests::program::rakit;
 
-use super::{load, read, run};
+use super::{load, read, run, verify_site};
 
 const HEADER: &str =
     "kode_tps,dpt_j,pengguna_total_j,votes.100025,votes.100026,votes.100027,suara_sah,suara_tidak_sah";
@@ -62,9 +61,7 @@ async fn lone_totals_give_a_turnout_that_the_verifier_confirms() {
     assert_eq!([&sirekap["status_suara"], &sirekap["administrasi"]], [&json!(true), &Value::Null]);
 
     cluster.signed_by_all(3).await;
-    let keys = cluster.write("keys", &cluster.public(0, "/log/keys").await.text);
-    let site = &cluster.nodes()[0].public;
-    let report = rakit(["verify", "results", site, "--keys", &keys, "--strict", "--json"]).await;
+    let report = verify_site(&cluster, &cluster.nodes()[0].public).await;
     assert_eq!(report.expect_code(0).json()["forms"], 3);
 }
 

@@ -80,6 +80,12 @@ async fn read(cluster: &Cluster, path: &str) -> Value {
     cluster.public(0, &format!("/api/v1/{path}?consistency=linearizable")).await.json()
 }
 
+/// `rakit verify results --strict --json` for a URL or a published directory, with the cluster's keys.
+pub(crate) async fn verify_site(cluster: &Cluster, site: &str) -> CommandOutput {
+    let keys = cluster.write("keys", &cluster.public(0, "/log/keys").await.text);
+    tests::program::rakit(["verify", "results", site, "--keys", &keys, "--strict", "--json"]).await
+}
+
 /// Imports the file and returns the summary. Expects exit code 1, because some rows are refused.
 async fn import(cluster: &Cluster, file: &Path, more: &[&str]) -> Value {
     run(cluster, "tallies", file, more).await.expect_code(1).json()

@@ -4,7 +4,7 @@ use kit::country::stations;
 use serde_json::json;
 use tests::cluster::Cluster;
 
-use super::{load, read};
+use super::{load, read, verify_site};
 
 const SHARED: [&str; 3] = ["/ppwp/3101011001", "/layar/ppwp/3101011001", "/sisip/ppwp/3101011001"];
 
@@ -14,9 +14,7 @@ async fn amend(cluster: &Cluster, words: &str) {
 
 async fn verify(cluster: &Cluster, forms: usize) {
     cluster.signed_by_all(forms).await;
-    let keys = cluster.write("keys", &cluster.public(0, "/log/keys").await.text);
-    let words = ["verify", "results", &cluster.nodes()[0].public, "--keys", &keys, "--strict"];
-    tests::program::rakit(words).await.expect_code(0);
+    verify_site(cluster, &cluster.nodes()[0].public).await.expect_code(0);
 }
 
 #[tokio::test]
