@@ -7,13 +7,13 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::borrow::Borrow;
 
+use super::Tally;
 use super::count_kind::CountKind;
-use super::import::ImportMark;
 use super::state::TallyState;
 use crate::account::Role;
 use crate::flag::{Flag, RuleSet};
 use crate::form::{Field, Form};
-use crate::ids::{AccountId, AttachmentId, ContestId, FormDigest, LogTime, NodeId};
+use crate::ids::{AccountId, AttachmentId, ContestId, FormDigest, ImportId, LogTime, NodeId};
 use crate::region::{Level, StationCode};
 
 /// The kind of an event in a form's history. Each kind is stored as a number, which must never change.
@@ -147,6 +147,31 @@ pub struct Event {
     pub level: Option<Level>,
     /// Set if an import wrote the event, or if the event undoes one.
     pub import: Option<ImportMark>,
+}
+
+/// How an event relates to an import.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum ImportMark {
+    /// The import wrote the event.
+    Write {
+        import: ImportId,
+        /// The form before the event; `None` if the station had none. Events alone do not tell why a form was held.
+        before: Option<Box<Tally>>,
+    },
+    /// The event undoes the import's events.
+    Undo {
+        import: ImportId,
+        /// The number of the earlier events that the undo returns to.
+        kept: u32,
+    },
+}
+
+impl ImportMark {
+    pub const fn import(&self) -> ImportId {
+        match self {
+            Self::Write { import, .. } | Self::Undo { import, .. } => *import,
+        }
+    }
 }
 
 impl Event {

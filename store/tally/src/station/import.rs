@@ -3,39 +3,13 @@
 //! Invariant: an undo only appends an event, of a kind that every reader of the change feed and of the transparency log
 //! knows. It is a correction with the earlier form, or a withdrawal if the station had none.
 
-use alloc::boxed::Box;
 use core::borrow::Borrow;
 
-use super::{Event, EventKind, Tally};
+use super::{Event, EventKind, ImportMark, Tally};
 use crate::ids::ImportId;
 
 /// The feature level from which events name their import, and an import can be undone.
 pub const IMPORT_LEVEL: u32 = 10;
-
-/// How an event relates to an import.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub enum ImportMark {
-    /// The import wrote the event.
-    Write {
-        import: ImportId,
-        /// The form before the event; `None` if the station had none. Events alone do not tell why a form was held.
-        before: Option<Box<Tally>>,
-    },
-    /// The event undoes the import's events.
-    Undo {
-        import: ImportId,
-        /// The number of the earlier events that the undo returns to.
-        kept: u32,
-    },
-}
-
-impl ImportMark {
-    pub const fn import(&self) -> ImportId {
-        match self {
-            Self::Write { import, .. } | Self::Undo { import, .. } => *import,
-        }
-    }
-}
 
 /// Whether an import can be undone at one form.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

@@ -19,8 +19,8 @@ use crate::ids::{AccountId, AttachmentId, FormDigest, LogTime, NodeId};
 use crate::region::{Level, StationCode};
 
 pub use count_kind::{CountKind, UNMARKED_LEVEL};
-pub use history::{Event, EventKind, Receipt, count_kind_of, photos_of};
-pub use import::{IMPORT_LEVEL, ImportMark, UndoState};
+pub use history::{Event, EventKind, ImportMark, Receipt, count_kind_of, photos_of};
+pub use import::{IMPORT_LEVEL, UndoState};
 pub use state::TallyState;
 
 /// Domestic stations with this number or a higher one are special locations.
