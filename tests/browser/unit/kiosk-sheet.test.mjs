@@ -5,7 +5,8 @@ import test from "node:test";
 import { choose, commonRegion, regionSheet, rows, stationSheet } from "../../../api/site/src/web/kiosk/kiosk-sheet.js";
 
 const option = (id, order, color = null) => ({ id, name: `Calon ${order}`, order, color, party: null });
-const PPWP = { id: "ppwp", name: "Presiden", kind: "ppwp", region: "0", regions: ["0"], options: [option("100027", 3), option("100025", 1, "#8CB9BD"), option("100026", 2, "red")] };
+const labelled = (contest) => ({ ...contest, labels: contest.options.map(({ id, order }) => ({ id, short_name: `No. ${order}`, color: `#00000${order}` })) });
+const PPWP = labelled({ id: "ppwp", name: "Presiden", kind: "ppwp", region: "0", regions: ["0"], options: [option("100027", 3), option("100025", 1, "#8CB9BD"), option("100026", 2, "red")] });
 const TOTALS = { votes: { 100025: 25, 100026: 50, 100027: 25 }, valid: 90, invalid: 10, total: 110, registered: 200, turnout: 110 };
 const PROGRESS = { stations: 4, reported: 3, held: 1, flagged: 0, partial: 0, certified: 0, registered: null, updated_at: null };
 
@@ -16,16 +17,15 @@ test("rows are in ballot order, with shares of the sum of votes", () => {
   assert.deepEqual(rows(PPWP, {}).map(({ votes, share }) => [votes, share.text]), Array(3).fill(["0", "\u2013"]));
 });
 
-test("rows take short names and colours from the node, and fall back without them", () => {
-  const labels = [{ id: "100026", short_name: "Dua", color: "#112233" }];
-  const shown = rows({ ...PPWP, labels }, TOTALS.votes).map(({ shortName, color }) => [shortName, color]);
-  assert.deepEqual(shown, [["Calon 1", "#8CB9BD"], ["Dua", "#112233"], ["Calon 3", "#8CB9BD"]]);
+test("rows take short names and colours from the node", () => {
+  const shown = rows(PPWP, TOTALS.votes).map(({ shortName, color }) => [shortName, color]);
+  assert.deepEqual(shown, [["No. 1", "#000001"], ["No. 2", "#000002"], ["No. 3", "#000003"]]);
 });
 
 test("candidates are listed below their party, by the prefix of their number", () => {
   const line = (id, name, order, party) => ({ id, name, order, color: null, party });
   const options = [line("1", "Satu", 1, "Satu"), line("1-1", "Ani", 1, "Satu"), line("2", "Dua", 2, "Dua"), line("2-2", "Cici", 2, "Dua"), line("2-1", "Budi", 1, "Dua")];
-  const found = rows({ options }, { 1: 1, "1-1": 2, 2: 3, "2-2": 4, "2-1": 5 }).map(({ number, name, party, votes }) => [number, name, party, votes]);
+  const found = rows(labelled({ options }), { 1: 1, "1-1": 2, 2: 3, "2-2": 4, "2-1": 5 }).map(({ number, name, party, votes }) => [number, name, party, votes]);
   assert.deepEqual(found, [["1", "Satu", null, "1"], ["1.1", "Ani", "Satu", "2"], ["2", "Dua", null, "3"], ["2.1", "Budi", "Dua", "5"], ["2.2", "Cici", "Dua", "4"]]);
 });
 
@@ -45,8 +45,6 @@ test("a region's sheet has its progress, sums, children and page", () => {
   assert.deepEqual([sheet.counted.text, sheet.counted.share.text, sheet.marks], ["2 dari 4", "50,00%", [{ kind: "held", text: "1 ditahan, tidak dijumlahkan" }]]);
   assert.deepEqual(sheet.sums.map(([, count]) => count), ["90", "10", "110", "110"]);
   assert.equal(sheet.children[0].counted.whole, true);
-  const older = regionSheet({ ...body, progress: { ...PROGRESS, partial: 1 } }, PPWP, []);
-  assert.deepEqual(older.sums.map(([, count]) => count), Array(4).fill("\u2013"), "a node of 0.4.0 gives no bases");
 });
 
 test("a station's sheet has its state; a station without a form has no rows", () => {

@@ -4,8 +4,6 @@
 
 import { grouped, level, moment, NOTHING, part, progress } from "./kiosk-text.js";
 
-/** For a node of release 0.3.0, which sends no labels. */
-const COLOR = "#8CB9BD";
 const COUNT_KINDS = {
   revote: "Pemungutan Suara Ulang", delayed_vote: "Pemungutan Suara Susulan", continued_vote: "Pemungutan Suara Lanjutan",
   recount: "Penghitungan Suara Ulang", delayed_count: "Penghitungan Suara Susulan",
@@ -42,21 +40,19 @@ function disqualified(onForms, counted) {
 /** One row for each option of the ballot. `votes` differ from those on the forms where an option is disqualified. */
 export function rows(contest, onForms, votes = onForms) {
   const whole = contest.options.reduce((sum, { id }) => sum + (votes[id] ?? 0), 0);
-  const labels = new Map(contest.labels?.map((label) => [label.id, label]));
+  const labels = new Map(contest.labels.map((label) => [label.id, label]));
   return ballot(contest.options).map(({ number, option: { id, name, party } }) => ({
-    number, name, shortName: labels.get(id)?.short_name ?? name, party: party === name ? null : party, votes: grouped(votes[id] ?? 0), share: part(votes[id] ?? 0, whole), note: disqualified(onForms[id], votes[id]),
-    color: labels.get(id)?.color ?? COLOR,
+    number, name, shortName: labels.get(id).short_name, party: party === name ? null : party, votes: grouped(votes[id] ?? 0), share: part(votes[id] ?? 0, whole), note: disqualified(onForms[id], votes[id]),
+    color: labels.get(id).color,
   }));
 }
 
 const FIGURES = [["valid", "Suara sah"], ["invalid", "Suara tidak sah"], ["total", "Jumlah suara"], ["turnout", "Pengguna hak pilih"]];
 
 /** A region's figures, each with the forms that it rests on unless those are all counted forms. */
-function figures(totals, { reported, held, partial, counted: stated }) {
-  // A node of release 0.4.0 does not say which forms lack a figure.
-  const unstated = stated === undefined && partial > 0 ? 0 : reported - held;
+function figures(totals, { reported, held }) {
   return FIGURES.map(([key, name]) => {
-    const forms = totals.forms?.[key] ?? unstated;
+    const forms = totals.forms?.[key] ?? reported - held;
     if (forms === 0 && reported > 0) return [name, NOTHING];
     return forms < reported - held ? [name, grouped(totals[key]), `dari ${grouped(forms)} formulir`] : [name, grouped(totals[key])];
   });

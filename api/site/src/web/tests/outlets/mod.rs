@@ -103,7 +103,10 @@ fn kiosk_agrees_with_the_model() {
         let options = contest.options.iter();
         let options = options
             .map(|one| json!({"id": one.id, "name": one.name, "order": one.order, "party": one.party}));
-        let contest = json!({"id": id.as_str(), "name": contest.name, "options": options.collect::<Value>()});
+        let labels = api_reads::profiles::labels(&*view, &contest).unwrap();
+        let contest = json!({
+            "id": id.as_str(), "name": contest.name, "options": options.collect::<Value>(), "labels": labels,
+        });
         cases.borrow_mut().extend([(json!([body, contest]), expected)]);
     });
     let (inputs, expected): (Vec<Value>, Vec<Expected>) = cases.into_inner();
