@@ -1,4 +1,4 @@
-// From feature level 5 on a form never waits for its photos: they follow, also after an outage of the scanner.
+// A form never waits for its photos: they follow, also after an outage of the scanner.
 
 import { rmSync, symlinkSync } from "node:fs";
 import { accessible } from "../accessible.mjs";
@@ -29,7 +29,6 @@ async function whileTheScannerIsDown(stage) {
   const [first, second] = stage.stations;
   rmSync(stage.scanner.link, { force: true });
   const phone = await opened(stage, first);
-  await until("the level", async () => (await phone.stored("meta")).some(({ level }) => level >= 5));
   await sentWithPhoto(phone, 41, 400);
   await phone.shows("Pemeriksa virus di server sedang tidak menjawab");
   await accessible(phone.page, "a receipt whose photo waits");
@@ -52,13 +51,14 @@ async function whileTheScannerIsDown(stage) {
   await phone.close();
 }
 
-/** The server has attached the photo, and its answer is lost. */
+/** The server has attached the photo, and its answer is lost. The photo is not uploaded again. */
 async function attachedOnce(stage) {
   const [, , station] = stage.stations;
   rmSync(stage.scanner.link, { force: true });
   symlinkSync(stage.scanner.socket, stage.scanner.link);
   const phone = await opened(stage, station);
-  await until("the level", async () => (await phone.stored("meta")).some(({ level }) => level >= 5));
+  const uploads = [];
+  phone.page.on("response", (response) => response.url().endsWith("/api/v1/attachments") && uploads.push(response.status()));
   await phone.page.evaluate(() => {
     const real = fetch;
     globalThis.fetch = async (path, options) => {
@@ -70,7 +70,7 @@ async function attachedOnce(stage) {
   });
   await sentWithPhoto(phone, 48, 600);
   await phone.shows("1 foto sudah diterima");
-  equal(await seen(stage, station), [[], 1, ["report", "photos"]], "the form");
+  equal([await seen(stage, station), uploads], [[[], 1, ["report", "photos"]], [201]], "the form and the uploads");
   await phone.close();
 }
 

@@ -3,7 +3,7 @@
 import { rmSync, symlinkSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { numbers } from "../phone.mjs";
-import { equal, until } from "../stage.mjs";
+import { equal } from "../stage.mjs";
 import { add, opened, picture } from "./photos.mjs";
 
 const OUTAGE_MS = 600_000;
@@ -17,7 +17,6 @@ async function outage(stage) {
   const waits = [];
   for (const [position, station] of stage.stations.entries()) {
     const phone = await opened(stage, station);
-    await until("the level", async () => (await phone.stored("meta")).some(({ level }) => level >= 5));
     await phone.fillIn(numbers({ 100025: 20 + position, 100026: 60, 100027: 40 }));
     await add(phone, await picture(phone.page, 400 + position, 300));
     await phone.readBack();

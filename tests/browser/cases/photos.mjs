@@ -1,4 +1,4 @@
-// The phone scales, rotates, keeps and removes photos. `upload.mjs` covers the server.
+// The phone scales, rotates, keeps and removes photos. `numbers-first.mjs` covers the server.
 
 import { equal, until } from "../stage.mjs";
 
@@ -76,12 +76,12 @@ async function scaledAndTurned(stage) {
   await phone.close();
 }
 
-async function atMostSixteen(stage) {
+async function atMostForty(stage) {
   const [, station] = stage.stations;
   const phone = await opened(stage, station);
   const small = await picture(phone.page, 80, 60);
-  for (let count = 0; count < 16; count += 1) await add(phone, small);
-  await until("no way to a seventeenth photo", () => phone.page.locator("#foto").isDisabled());
+  for (let count = 0; count < 40; count += 1) await add(phone, small);
+  await until("no way to another photo", () => phone.page.locator("#foto").isDisabled());
   equal((await phone.stored("photos")).every((photo) => photo.width === 80), true, "small pictures stay as they are");
   await phone.close();
 }
@@ -98,4 +98,4 @@ async function notAPicture(stage) {
   await phone.close();
 }
 
-export const cases = { scaledAndTurned, atMostSixteen, notAPicture };
+export const cases = { scaledAndTurned, atMostForty, notAPicture };

@@ -85,7 +85,7 @@ async function offlinePhoneSendsNoRehearsalForm(stage) {
   await phone.open();
   await phone.signIn(stage.officer);
   await phone.prepared();
-  await until("the level", async () => (await phone.stored("meta")).some(({ id }) => id === "level"));
+  await until("the first status", async () => (await phone.stored("meta")).some(({ id }) => id === "origin"));
   await phone.page.route("**/api/v1/status", (route) => route.abort());
   await amend(stage, "begin_rehearsal");
   await sent(phone, first, true);

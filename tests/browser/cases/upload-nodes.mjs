@@ -20,7 +20,6 @@ async function withUploadNode(stage, station, work) {
     const note = (request, status) => request.method() === "POST" && request.url().endsWith(PATH) && uploads.push([new URL(request.url()).origin, status]);
     phone.page.on("response", (response) => note(response.request(), response.status()));
     phone.page.on("requestfailed", (request) => note(request, null));
-    await until("the level", async () => (await phone.stored("meta")).some(({ level }) => level >= 5));
     // The reloaded page and its content security policy come from the service worker.
     await phone.page.reload();
     await work(door, phone, uploads);

@@ -10,7 +10,7 @@ export const now = () => new Date((clockMs += 1000)).toISOString();
 
 export class Cluster {
   /** What a backup holds. */
-  state = { status: { cluster: "a", epoch: 1, level: 6, index: 10 }, forms: {}, keys: {}, files: [], tokens: ["kpps"] };
+  state = { status: { cluster: "a", epoch: 1, index: 10 }, forms: {}, keys: {}, files: [], tokens: ["kpps"] };
   /** The writes with the mark of a resend that took effect. */
   resent = [];
   /** Answers every write, if set. */
@@ -60,7 +60,6 @@ export class Cluster {
   async #write(station, isPhotos, { headers, body }) {
     const { revision, flags } = this.page(station);
     if (Number(headers["If-Match"]?.slice(1, -1) ?? 0) !== revision) return problem(412, "stale-revision", { current_revision: revision });
-    if (isPhotos && this.state.status.level < 5) return problem(400, "bad-request");
     if (isPhotos && flags.length === 0) return problem(409, "invalid-state");
     if (headers["Rakit-Resend"]) this.resent.push(isPhotos ? "photos" : body.form.valid);
     if (!isPhotos) return this.store(station, body);

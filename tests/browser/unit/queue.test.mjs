@@ -1,19 +1,24 @@
 // The phone's send queue: keys, request bodies, and when a form counts as delivered.
 
-import { serve } from "./pocket.mjs";
+import { serve, wipe } from "./pocket.mjs";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { blank, withPhoto } from "../../../api/site/src/web/entry/drafts.js";
 import { drain, hope } from "../../../api/site/src/web/entry/drain.js";
 import { enqueue, queued, receiptsOf, takeBack } from "../../../api/site/src/web/entry/queue.js";
+import { askRehearsal } from "../../../api/site/src/web/entry/rehearsal.js";
 import { read, write } from "../../../api/site/src/web/entry/store.js";
 import { FORM } from "./ballot.mjs";
 
 const WORK = { account: "kpps", contest: "ppwp", kind: "report" };
 const PHOTO = "ab".repeat(32);
 const LOCKED = { status: 409, body: { code: "invalid-state", state: "certified", current_revision: 1 } };
-const STATUS = { status: 200, body: { cluster: "a", epoch: 1, index: 7, level: 1 } };
+const BUSY = { status: 503, body: { code: "overloaded" } };
+const STATUS = { status: 200, body: { cluster: "a", epoch: 1, index: 7 } };
 const taken = (revision) => ({ status: 201, body: { receipt: { revision, index: 7 }, state: "reported", flags: [] } });
+
+// The tests call `drain` or `hope` where the app would wait for its timer.
+globalThis.setTimeout = () => 0;
 
 /** A draft for a new station, by a signed-in officer. */
 async function typed(station, more = {}) {
@@ -80,22 +85,54 @@ test("a correction sends its reason without a confirmation; a first form sends n
   assert.deepEqual(puts(calls).map(({ body }) => body.reason), ["salah ketik", null]);
 });
 
-test("another officer's equal form does not remove photos from the phone", async () => {
-  const draft = await typed("1101012001005", { photos: ["foto"] });
+/** Queues a draft as an older app does when it uploads the photo first. In the state "sent", the body names the photo. */
+async function queuedWithUploadFirst(draft, state) {
   await write("photos", { id: "foto", sha256: PHOTO, bytes: new ArrayBuffer(3), type: "image/jpeg" });
+  await enqueue({ ...draft, photos: [] }, FORM);
+  const item = { ...(await queued(draft)), photos: ["foto"], state, body: null, key: null };
+  const sealed = { body: JSON.stringify({ ...item.content, attachments: [PHOTO] }), key: "kunci lama", photo_bytes: 3 };
+  await write("queue", state === "sent" ? { ...item, ...sealed } : item);
+  return queued(draft);
+}
+
+test("an older app's unsent form goes before its photos", async () => {
+  const draft = await typed("1101012001012");
+  await queuedWithUploadFirst(draft, "saved");
+  const calls = serve(({ method }) => (method === "PUT" ? taken(1) : BUSY));
+  await drain();
+  assert.deepEqual(puts(calls).map(({ body }) => [body.confirm, body.attachments]), [[["R31"], []]]);
+  const [{ photos }] = await receiptsOf(draft);
+  assert.deepEqual([photos.ids, photos.state], [["foto"], "waiting"]);
+});
+
+test("an older app's sent form keeps its key, until the server refuses its photo as unknown", async () => {
+  const draft = await typed("1101012001013");
+  await queuedWithUploadFirst(draft, "sent");
+  const unknown = { status: 422, body: { code: "invalid-form", errors: [{ pointer: "/attachments/0" }] } };
+  const answers = [BUSY, unknown, taken(1)];
+  const calls = serve(({ method }) => (method === "PUT" ? answers.shift() : BUSY));
+  for (let round = 0; round < 3; round += 1) await hope();
+  assert.deepEqual(keys(calls).map((key) => key === "kunci lama"), [true, true, false]);
+  assert.deepEqual(puts(calls).map(({ body }) => body.attachments), [[PHOTO], [PHOTO], []]);
+  assert.equal((await receiptsOf(draft))[0].photos.state, "waiting");
+});
+
+test("another officer's equal form does not remove an older app's photos from the phone", async () => {
+  const draft = await typed("1101012001005");
   const there = (attachments) => ({ method }) => {
     const { digest } = here;
     if (method === "PUT") return { status: 412, body: { code: "stale-revision", current_revision: 1, digest } };
     const entry = { revision: 1, digest, index: 7, at: "2024-02-14T08:51:00Z", reason: null };
     return { status: 200, body: { revision: 1, state: "reported", flags: [], history: [entry], attachments } };
   };
-  await enqueue(draft, FORM);
-  const here = await queued(draft);
+  const here = await queuedWithUploadFirst(draft, "sent");
   serve(there([]));
   await drain();
   assert.deepEqual([(await queued(draft)).problem.code, (await read("photos", "foto"))?.sha256], ["stale-revision", PHOTO]);
   serve(there([{ sha256: PHOTO }]));
-  assert.equal(await sent(await read("drafts", draft.id)), undefined);
+  await queuedWithUploadFirst(draft, "sent");
+  await drain();
+  assert.equal(await queued(draft), undefined);
   const [{ late, photos }] = await receiptsOf(draft);
   assert.deepEqual([late, photos], [true, { ids: ["foto"], state: "attached", bytes: 3 }]);
 });
@@ -108,16 +145,20 @@ test("a form does not wait behind a refused form", async () => {
 });
 
 test("a form does not wait behind the photos of another form", async () => {
+  wipe();
   const slow = await typed("1101012001010", { photos: ["lambat"] });
   await write("photos", { id: "lambat", sha256: null, bytes: new ArrayBuffer(3), type: "image/jpeg" });
+  serve(() => STATUS);
+  await askRehearsal("t");
   await enqueue(slow, FORM);
   let draining;
   const finishUpload = await new Promise((began) => {
-    serve(({ method }) => (method === "POST" ? new Promise(began) : taken(1)));
+    const upload = (path) => (path.endsWith("/attachments") ? new Promise(began) : taken(1));
+    serve(({ method, path }) => (method === "GET" ? STATUS : upload(path)));
     draining = drain();
   });
   const waiting = await sent(await typed("1101012001011"));
   finishUpload({ status: 201, body: { sha256: PHOTO } });
   await draining;
-  assert.deepEqual([waiting?.state, await queued(slow)], [undefined, undefined]);
+  assert.deepEqual([waiting, (await receiptsOf(slow))[0].photos.state], [undefined, "attached"]);
 });

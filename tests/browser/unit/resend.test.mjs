@@ -114,15 +114,6 @@ scenario("photos of an annulled count do not return", async () => {
   assert.deepEqual([cluster.resent, await readAll("photos")], [[1, 2], []]);
 });
 
-scenario("a backup of feature level 4 gets the photos with the form", async () => {
-  await sent(1, { photos: ["a"] });
-  empty.status.level = 4;
-  await restored();
-  assert.deepEqual([kinds(), photosThere(), cluster.page(STATION).flags, (await last()).photos.state], [["report"], ["a"], [], "attached"]);
-  await restored({ ...cluster.backup(), files: [] }, "c");
-  assert.deepEqual([kinds(), photosThere(), (await last()).photos.state], [["report"], ["a"], "attached"]);
-});
-
 for (const [name, more, words] of [["another form", {}, /lebih baru/], ["an import", { import: "aa" }, /lebih baru/], ["a repeated vote", { count_kind: "revote" }, /angka lama/]]) {
   scenario(`${name} after the restore is not overwritten`, async () => {
     await sent(1, { photos: ["a"] });

@@ -65,7 +65,7 @@ test("an sms: link uses the separator of its platform", () => {
   assert.equal(linkOf("+62811", "RK1-*", "Mozilla/5.0 (iPhone; CPU iPhone OS 17_3 like Mac OS X)"), "sms:+62811&body=RK1-%2A");
 });
 
-test("the SMS key survives an older node and session expiry, but not SMS being off or a sign-out", async () => {
+test("the SMS key survives a failed refresh and session expiry, but not SMS being off or a sign-out", async () => {
   const on = { status: 200, body: { numbers: ["+62811"], key: KEY } };
   const after = async (answer) => {
     serve(() => answer);
@@ -74,7 +74,7 @@ test("the SMS key survives an older node and session expiry, but not SMS being o
   };
   await write("meta", { id: "session", username: "kpps", role: "officer", token: "t" });
   assert.deepEqual(await after(on), on.body);
-  assert.deepEqual(await after({ status: 404, body: { code: "not-found" } }), on.body);
+  assert.deepEqual(await after({ status: 503, body: { code: "unavailable" } }), on.body);
   assert.equal(await after({ status: 200, body: { numbers: [], key: null } }), null);
   await after(on);
   await signedOut("t");

@@ -55,11 +55,7 @@ const ACCOUNTS: [[&str; 4]; 6] = [
 ];
 
 async fn cluster(environment: Vec<(String, String)>) -> Cluster {
-    cluster_at(environment, None).await
-}
-
-async fn cluster_at(environment: Vec<(String, String)>, level: Option<u32>) -> Cluster {
-    let cluster = Cluster::create(&std::env::temp_dir(), 3, environment, level).await;
+    let cluster = Cluster::create(&std::env::temp_dir(), 3, environment, None).await;
     let rows = ACCOUNTS.map(|row| row.join(",")).join("\n");
     cluster.load_tables(&regions_csv(&[VILLAGE, NEIGHBOUR_VILLAGE]), &contests()).await;
     let accounts = cluster.write("accounts.csv", &format!("username,password,role,scope\n{rows}\n"));
@@ -116,7 +112,7 @@ async fn form_is_stored_exactly_once_despite_phone_outages() {
 #[tokio::test]
 #[ignore = "needs a browser and clamd"]
 async fn phone_sends_a_first_report_after_an_undone_import() {
-    play_on(cluster_at(Vec::new(), Some(10)).await, "undo").await;
+    play("undo").await;
 }
 
 #[tokio::test]
@@ -155,16 +151,7 @@ async fn app_handles_misconfigured_phones() {
 #[tokio::test]
 #[ignore = "needs a browser and clamd"]
 async fn photos_are_scaled_and_kept_on_the_phone() {
-    // Feature level 2 is the last that limits a form to 16 photos.
-    play_on(cluster_at(Vec::new(), Some(2)).await, "photos").await;
-}
-
-#[tokio::test]
-#[ignore = "needs a browser and clamd"]
-async fn photos_are_uploaded_before_the_form_at_feature_level_4() {
-    // Use feature level 4, because later levels upload the photos after their form.
-    let scanner = Clamd::start().await.unwrap();
-    play_on(cluster_at(vec![scanner.setting()], Some(4)).await, "upload").await;
+    play("photos").await;
 }
 
 #[tokio::test]

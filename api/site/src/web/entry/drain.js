@@ -5,16 +5,12 @@ import { changed, onChange } from "./bus.js";
 import { digestOf } from "./canonical.js";
 import { unchecked } from "./copies.js";
 import { hurryPhotos, postponePhotos, sendPhotos, waitingPhotos } from "./photo-queue.js";
-import { named, uploaded } from "./photos.js";
 import { fetchProof, waitingProofs } from "./proofs.js";
-import { accept, queueOf, receiptsOf, receiptsOfAccount, sealed, update } from "./queue.js";
+import { accept, queueOf, receiptsOf, receiptsOfAccount, update, withPhotosFollowing } from "./queue.js";
 import { askRehearsal, origin, rehearsal } from "./rehearsal.js";
 import { get, load, send } from "./server.js";
 import { session, signedOut } from "./session.js";
 import { ownEntry, verdict } from "./verdict.js";
-
-/** How often in a row a write uploads its photos again because the server has lost them. */
-const PHOTO_ROUNDS_MAX = 3;
 
 let timer = null;
 /** The next check of the receipts. It is due at once if the cluster's origin is not that of the last check. */
@@ -52,10 +48,10 @@ function lane(lock, work) {
   };
 }
 
-async function later(item, retryAfterMs, why) {
+async function later(item, retryAfterMs) {
   const failures = item.failures + 1;
   const now = Date.now();
-  await update(item, { failures, asked_until: now + retryAfterMs, not_before: now + waitMs(failures, retryAfterMs), why });
+  await update(item, { failures, asked_until: now + retryAfterMs, not_before: now + waitMs(failures, retryAfterMs) });
   return "later";
 }
 
@@ -67,7 +63,7 @@ async function refused(item, problem) {
 /** Handles a 412. The history shows whether the stored form is another one, or this write with an expired key. */
 async function stale(item, end, problem, token) {
   const answer = await get(`/stations/${item.station}/${item.contest}`, token);
-  if (!answer?.body?.history) return answer === null || end.own || answer.status >= 500 ? later(item, answer?.retryAfterMs ?? 0, "server") : refused(item, problem);
+  if (!answer?.body?.history) return answer === null || end.own || answer.status >= 500 ? later(item, answer?.retryAfterMs ?? 0) : refused(item, problem);
   const entry = ownEntry(item, end, answer.body);
   if (!entry) return refused(item, problem);
   const { contest, station, digest } = item;
@@ -77,26 +73,19 @@ async function stale(item, end, problem, token) {
   return "done";
 }
 
-async function photosForgotten(item) {
-  await Promise.all(item.photos.map((id) => named(id, null)));
-}
-
-/** Whether a write has to upload its photos first. */
-const uploadsFirst = (item) => item.photos.length > 0 && !item.photos_follow;
-
 /**
  * Holds a correction back unless its revision still names the form that the officer saw. After a restore, that number may
  * belong to another form. Returns nothing if the correction may go.
  */
 async function heldBack(item, token) {
-  if (!(await askRehearsal(token))) return later(item, 0, "silence");
+  if (!(await askRehearsal(token))) return later(item, 0);
   const here = await origin();
   if (!here || here.startsWith("1 ")) return undefined;
-  if ((await receiptsOf(item)).some((record) => !record.lost && unchecked(record, here))) return later(item, 0, "server");
+  if ((await receiptsOf(item)).some((record) => !record.lost && unchecked(record, here))) return later(item, 0);
   const answer = await get(`/stations/${item.station}/${item.contest}`, token);
   // The write itself gets the reason for a 404.
   if (answer?.status === 404) return undefined;
-  if (!answer?.body?.history) return later(item, answer?.retryAfterMs ?? 0, "server");
+  if (!answer?.body?.history) return later(item, answer?.retryAfterMs ?? 0);
   const { revision, form, history } = answer.body;
   // The base came from a receipt of this phone, or from a page like this one.
   const isBase = [history.at(-1)?.digest, await digestOf(form)].includes(item.base_digest);
@@ -106,18 +95,9 @@ async function heldBack(item, token) {
 }
 
 /** Sends one write. Returns done, later or sign-in. */
-async function sendOne(item, token, rounds = 0) {
-  let ready = item;
-  if (uploadsFirst(item)) {
-    const result = await uploaded(item.photos, token, (progress) => update(item, { progress }));
-    if (result.end === "sign-in") return "sign-in";
-    if (result.end === "again") return later(item, result.retryAfterMs, result.problem?.code ?? "photos");
-    if (result.end === "refused") return refused(item, { ...result.problem, photo: result.photo });
-    // The photos' hashes are part of the content, so the key is computed again.
-    ready = await update(item, { ...(await sealed(item, result.names)), progress: null, photo_bytes: result.bytes });
-    if (!ready) return "done";
-  }
-  ready = await update(ready, { state: "sent", why: null });
+async function sendOne(item, token) {
+  const current = await withPhotosFollowing(item);
+  const ready = current && (await update(current, { state: "sent" }));
   if (!ready) return "done";
   const headers = { ...ready.precondition, "Idempotency-Key": ready.key };
   const answer = await send(ready.method, ready.path, token, headers, ready.body);
@@ -129,26 +109,19 @@ async function sendOne(item, token, rounds = 0) {
   }
   if (end.next === "stale") return stale(ready, end, answer.body, token);
   if (end.next === "sign-in") return "sign-in";
-  if (end.next === "photos") {
-    await photosForgotten(ready);
-    // The API refused it and stored nothing, so it may be edited again.
-    const back = await update(ready, { state: "saved" });
-    return back && rounds < PHOTO_ROUNDS_MAX ? sendOne(back, token, rounds + 1) : later(back ?? ready, 0, "photos");
-  }
-  return end.next === "refused" ? refused(ready, answer.body) : later(ready, end.retryAfterMs, answer === null ? "silence" : "server");
+  // The server has lost the photos that an older app uploaded first, and stored nothing. They follow the next attempt.
+  if (end.next === "photos") await update(ready, { state: "saved" });
+  return end.next === "refused" ? refused(ready, answer.body) : later(ready, end.retryAfterMs ?? 0);
 }
 
-/** Sends the writes that upload photos first, or the others. */
-async function drainForms(forced, uploads) {
+async function drainForms(forced) {
   const now = await session();
   // Another account's writes wait for that account. An offline phone does not try, so that a write which never left it
   // is not shown as sent.
   if (!now?.token || !(forced || navigator.onLine)) return;
-  const waiting = async () => (await queueOf(now.username)).filter((item) => uploadsFirst(item) === uploads);
-  if (uploads && (await waiting()).length === 0) return;
   // A second reading has no rehearsal mark for the server to refuse, so check the status first.
   const unsure = (await rehearsal()).since && !(await askRehearsal(now.token));
-  for (const item of await waiting()) {
+  for (const item of await queueOf(now.username)) {
     if ((unsure && item.kind === "review") || item.state === "refused" || item.not_before > Date.now()) continue;
     if (item.kind === "report" && item.base_revision > 0 && (await heldBack(item, now.token))) continue;
     const end = await sendOne(item, now.token);
@@ -213,9 +186,7 @@ async function drainReceipts(forced) {
   if (check.failures > 0) check.not_before = Date.now() + waitMs(check.failures, retryAfterMs);
 }
 
-const formLane = lane("rakit-entri-drain", (forced) => drainForms(forced, false));
-// An upload can take minutes, and other forms must not wait for it.
-const uploadLane = lane("rakit-entri-unggah", (forced) => drainForms(forced, true));
+const formLane = lane("rakit-entri-drain", drainForms);
 const photoLane = lane("rakit-entri-foto", drainPhotos);
 const proofLane = lane("rakit-entri-bukti", drainProofs);
 const receiptLane = lane("rakit-entri-pulih", drainReceipts);
@@ -247,7 +218,7 @@ async function setTimer() {
 /** Sends all that is due. With `forced`, it tries even if the browser reports no network. */
 export async function drain(forced = false) {
   await formLane(forced);
-  await Promise.all([uploadLane(forced), photoLane(forced), proofLane(forced), receiptLane(forced)]);
+  await Promise.all([photoLane(forced), proofLane(forced), receiptLane(forced)]);
 }
 
 /** Cancels the backoff and sends. A server's Retry-After still applies. */

@@ -7,8 +7,7 @@ import { changed } from "./bus.js";
 import { canonical, keyOf } from "./canonical.js";
 import { RESEND, trimCopies } from "./copies.js";
 import { named, uploaded } from "./photos.js";
-import { PHOTOS_FOLLOW, PHOTOS_FOLLOW_LEVEL, receiptsOfAccount } from "./queue.js";
-import { level } from "./rehearsal.js";
+import { PHOTOS_FOLLOW, receiptsOfAccount } from "./queue.js";
 import { get, send } from "./server.js";
 import { transact } from "./store.js";
 import { verdict } from "./verdict.js";
@@ -74,8 +73,7 @@ export async function sendPhotos(record, token) {
   if (end.next === "sign-in") return "sign-in";
   if (end.next === "photos") await Promise.all(ids.map((id) => named(id, null)));
   if (end.next !== "refused") return later(record, end.retryAfterMs ?? 0, answer?.body);
-  // At a lower level, photos wait only if a restore lost their files. The form names them already.
-  return [409, 412].includes(answer.status) || (await level()) < PHOTOS_FOLLOW_LEVEL ? reconcile(record, result.names, token) : note(record, { state: "refused", problem: answer.body });
+  return [409, 412].includes(answer.status) ? reconcile(record, result.names, token) : note(record, { state: "refused", problem: answer.body });
 }
 
 /** Cancels the backoff of an account's photos, but not a Retry-After. */

@@ -5,20 +5,11 @@
 import { waitMs } from "./backoff.js";
 import { changed } from "./bus.js";
 import { receiptsOfAccount } from "./queue.js";
-import { level } from "./rehearsal.js";
 import { getLog, load } from "./server.js";
 import { transact } from "./store.js";
 
-const LOG_LEVEL = 7;
-
-/** Whether the log proves the receipts of this work. It proves revisions, so a second reading has no proof of its own. */
-export async function provable(work) {
-  return work.kind === "report" && (await level()) >= LOG_LEVEL;
-}
-
-/** The receipts of an account that have no proof yet. */
+/** The receipts of an account that have no proof yet. The log proves revisions, so a second reading gets none. */
 export async function waitingProofs(account) {
-  if ((await level()) < LOG_LEVEL) return [];
   return (await receiptsOfAccount(account)).filter((record) => record.kind === "report" && !record.proof?.text && !record.lost);
 }
 

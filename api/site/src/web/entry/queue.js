@@ -8,11 +8,10 @@ import { changed } from "./bus.js";
 import { canonical, digestOf, keyOf } from "./canonical.js";
 import { trimCopies } from "./copies.js";
 import { reasonAsked, workId } from "./drafts.js";
-import { level, origin, rehearsal, site } from "./rehearsal.js";
+import { origin, rehearsal, site } from "./rehearsal.js";
 import { read, readAll, transact } from "./store.js";
 
-/** From this feature level on, a form is sent before its photos and confirms this rule. */
-export const PHOTOS_FOLLOW_LEVEL = 5;
+/** A form is sent before its photos, and confirms this rule. */
 export const PHOTOS_FOLLOW = "R31";
 
 const PATHS = {
@@ -24,10 +23,10 @@ export function preconditionOf(revision) {
   return revision === 0 ? { "If-None-Match": "*" } : { "If-Match": `"${revision}"` };
 }
 
-/** Body and key of a write, given the hashes of its photos. */
-export async function sealed(item, attachments) {
+/** Body and key of a write. */
+async function sealed(item) {
   const { form, confirm, reason, observed_at, ...mark } = item.content;
-  const body = item.kind === "review" ? { form } : { form, confirm, reason, attachments, observed_at, ...mark };
+  const body = item.kind === "review" ? { form } : { form, confirm, reason, attachments: [], observed_at, ...mark };
   const text = canonical(body);
   const { method, path, precondition, account, attempt } = item;
   // The server would replay a refusal for the same key, even after its cause is fixed. So each attempt has its own key.
@@ -35,21 +34,21 @@ export async function sealed(item, attachments) {
   return { body: text, key: await keyOf({ account, method, path, precondition, body: text, ...again }) };
 }
 
-/** Builds a write from a draft. Body and key stay null if they depend on uploads. */
+/** Builds a write from a draft. */
 async function itemOf(draft, form) {
   const { account, contest, station, kind, attempt } = draft;
   const { method, path } = PATHS[kind];
   const reason = reasonAsked(draft) ? draft.reason.trim() || null : null;
   const countKind = (await rehearsal()).since ? "rehearsal" : draft.count_kind;
   const mark = countKind ? { count_kind: countKind } : {};
-  const follow = draft.photos.length > 0 && (await level()) >= PHOTOS_FOLLOW_LEVEL;
+  const follow = draft.photos.length > 0;
   const item = {
     id: workId(draft), account, contest, station, kind, method, path: path(draft), attempt,
     precondition: preconditionOf(draft.base.revision), base_revision: draft.base.revision, photos: [...draft.photos], photos_follow: follow,
     content: { form, confirm: [...draft.confirm, ...(follow ? [PHOTOS_FOLLOW] : [])].sort(), reason, observed_at: draft.observed_at, ...mark },
-    base_digest: draft.base.form && (await digestOf(draft.base.form)), digest: await digestOf(form), body: null, key: null, state: "saved", failures: 0, not_before: 0, problem: null, queued_at: Date.now(),
+    base_digest: draft.base.form && (await digestOf(draft.base.form)), digest: await digestOf(form), state: "saved", failures: 0, not_before: 0, problem: null, queued_at: Date.now(),
   };
-  return item.photos.length === 0 || follow ? { ...item, ...(await sealed(item, [])) } : item;
+  return { ...item, ...(await sealed(item)) };
 }
 
 const same = (left, right) => canonical([left.content, left.precondition, left.photos]) === canonical([right.content, right.precondition, right.photos]);
@@ -108,6 +107,16 @@ export async function update(item, change) {
   });
   changed();
   return after;
+}
+
+/**
+ * An older app may have queued a write that uploads its photos first. Once sent, it keeps its body and key. Otherwise
+ * its photos follow it. Returns the write to send, or null like `update`.
+ */
+export async function withPhotosFollowing(item) {
+  if (item.photos.length === 0 || item.photos_follow || item.state === "sent") return item;
+  const content = { ...item.content, confirm: [...item.content.confirm, PHOTOS_FOLLOW].sort() };
+  return update(item, { content, photos_follow: true, ...(await sealed({ ...item, content })) });
 }
 
 /** Replaces queue item and draft by the receipt, in one transaction. The photos and a copy of the write move to the receipt. */

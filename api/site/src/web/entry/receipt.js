@@ -65,7 +65,7 @@ function codes(record, provable) {
 }
 
 /** `provable` says whether a proof will follow. */
-export function receiptCard(record, contest, provable) {
+export function receiptCard(record, contest, provable = record.kind === "report") {
   const { receipt } = record;
   const flags = (record.flags ?? []).filter((flag) => flag.rule !== PHOTOS_FOLLOW).map((flag) => h("li", {}, flag.message));
   return h("section", { class: "card receipt", "aria-labelledby": "tanda-terima" },

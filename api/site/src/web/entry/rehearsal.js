@@ -1,4 +1,4 @@
-// The cluster's status: its epoch, its feature level, and whether a rehearsal runs.
+// The cluster's status: its epoch, and whether a rehearsal runs.
 // Invariant: input from a rehearsal is not sent after its end.
 
 import { changed } from "./bus.js";
@@ -21,11 +21,6 @@ export function originOf({ epoch, earlier_clusters = [], cluster }) {
 /** The origin of the last status. */
 export async function origin() {
   return (await read("meta", "origin"))?.origin;
-}
-
-/** The last known feature level. Within an epoch it only rises. */
-export async function level() {
-  return (await read("meta", "level"))?.level ?? 1;
 }
 
 /** The last known URL of the public site. */
@@ -87,15 +82,13 @@ export async function askRehearsal(token) {
   const { rehearsal: since, index } = answer.body;
   const here = originOf(answer.body);
   if (here !== (await origin())) {
-    // Another history may have a lower level and lower indexes.
+    // Another history may have lower indexes.
     await transact(["meta"], async ({ meta }) => {
       await meta.put({ id: "rehearsal", ...(await meta.get("rehearsal")), index: 0 });
-      await meta.put({ id: "level", level: answer.body.level });
       await meta.put({ id: "origin", origin: here });
     });
     changed();
   }
-  if (answer.body.level > (await level())) await write("meta", { id: "level", level: answer.body.level });
   if (answer.body.public_url !== (await site())) await write("meta", { id: "site", url: answer.body.public_url });
   if (answer.body.demo !== (await demo())) {
     await write("meta", { id: "demo", notice: answer.body.demo });

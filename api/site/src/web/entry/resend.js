@@ -7,8 +7,8 @@
 import { changed } from "./bus.js";
 import { canonical, keyOf } from "./canonical.js";
 import { noteChanges, RESEND, unchecked } from "./copies.js";
-import { named, photosOf, uploaded } from "./photos.js";
-import { PHOTOS_FOLLOW, PHOTOS_FOLLOW_LEVEL, preconditionOf, receiptsOf, receiptsOfAccount } from "./queue.js";
+import { named, photosOf } from "./photos.js";
+import { PHOTOS_FOLLOW, preconditionOf, receiptsOf, receiptsOfAccount } from "./queue.js";
 import { origin, originOf } from "./rehearsal.js";
 import { get, send } from "./server.js";
 import { signedOut } from "./session.js";
@@ -177,25 +177,12 @@ async function markValid(record, records, page, entry, { here, token }) {
   }));
 }
 
-/** Uploads a form's photos where they cannot follow it. Returns their hashes. */
-async function uploadedFirst(record, token) {
-  const ids = record.photos?.ids ?? [];
-  for (const id of ids) await named(id, null);
-  const result = await uploaded(ids, token, () => undefined);
-  if (result.end === "sign-in") throw new Interruption({ status: 401 });
-  if (result.end === "again") throw new Interruption(result);
-  // The numbers go without a refused photo.
-  return result.names ?? [];
-}
-
 /** Sends a form over the revision of `page`. Returns {receipt}, {refusal}, or {} if the form has changed. */
-async function sendAgain(record, page, { status, here, token }) {
+async function sendAgain(record, page, { here, token }) {
   const { reason, observed_at, count_kind } = record.copy;
-  const follow = status.level >= PHOTOS_FOLLOW_LEVEL;
   const confirm = record.confirmed.filter((rule) => rule !== PHOTOS_FOLLOW);
-  if (follow && (record.photos || record.confirmed.includes(PHOTOS_FOLLOW))) confirm.push(PHOTOS_FOLLOW);
-  const attachments = follow ? [] : await uploadedFirst(record, token);
-  const body = canonical({ form: record.form, confirm, reason, attachments, observed_at, ...(count_kind && { count_kind }) });
+  if (record.photos || record.confirmed.includes(PHOTOS_FOLLOW)) confirm.push(PHOTOS_FOLLOW);
+  const body = canonical({ form: record.form, confirm, reason, attachments: [], observed_at, ...(count_kind && { count_kind }) });
   const precondition = preconditionOf(page.revision);
   // The first key may have a stored refusal, if a recovery has skipped an entry.
   const key = await keyOf({ resend: record.id, origin: here, precondition, body });

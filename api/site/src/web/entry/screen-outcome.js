@@ -6,7 +6,6 @@ import { button, h, notice, show } from "./dom.js";
 import { blank, draft as draftOf, partial, save } from "./drafts.js";
 import { hope } from "./drain.js";
 import { contest as contestOf, numbersLatest, station as stationOf, stationsKept, stationsLatest } from "./knowledge.js";
-import { provable } from "./proofs.js";
 import { PHOTOS_FOLLOW, queued, receiptsOf, takeBack } from "./queue.js";
 import { receiptCard } from "./receipt.js";
 import { origin, rehearsal } from "./rehearsal.js";
@@ -99,7 +98,7 @@ export async function outcomeScreen(context) {
   async function draw() {
     const turn = (turns += 1);
     const [item, receipts, draft, account] = await Promise.all([queued(work), receiptsOf(work), draftOf(work), session()]);
-    const [follows, here, { since }] = await Promise.all([provable(work), origin(), rehearsal()]);
+    const [here, { since }] = await Promise.all([origin(), rehearsal()]);
     if (here !== thereOrigin) {
       there = await known(work);
       thereOrigin = here;
@@ -117,15 +116,15 @@ export async function outcomeScreen(context) {
     const checking = awaitsCheck(last, here);
     const photographed = receipts.filter((one) => one.photos && !one.lost).at(-1);
     const photos = photographed && photoWords(photographed.photos, Boolean(account?.token));
-    const text = JSON.stringify([sms && [item.sms, account.sms], item?.state, item?.problem, item?.progress, item?.why, photos, receipt?.id, last?.news, checking, here, since, follows, Boolean(receipt?.proof?.text), Boolean(receipt?.proof?.invalid), Boolean(draft), Boolean(account?.token)]);
+    const text = JSON.stringify([sms && [item.sms, account.sms], item?.state, item?.problem, photos, receipt?.id, last?.news, checking, here, since, Boolean(receipt?.proof?.text), Boolean(receipt?.proof?.invalid), Boolean(draft), Boolean(account?.token)]);
     if (text === seen) return;
     seen = text;
     const accepted = receipt && { state: receipt.state, revision: receipt.receipt.revision };
     const state = accepted && (there?.revision ?? 0) < accepted.revision ? accepted : (there ?? accepted);
     const newer = accepted && state.revision > accepted.revision && notice("warn", `Ada revisi lebih baru: ${grouped(state.revision)}`, h("p", {}, `Bukan dari HP ini. Status sekarang: ${stateWords(state.state)}.`));
     const nodes = item
-      ? [sms, await waitingCard(work, contest, item, Boolean(account?.token)), receipt && receiptCard(receipt, contest, follows)]
-      : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest, follows) : state && state.state !== "absent" && notice(last ? "info" : stateKind(state.state), last ? "Formulir lain" : stateWords(state.state), h("p", {}, `Revisi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
+      ? [sms, await waitingCard(work, contest, item, Boolean(account?.token)), receipt && receiptCard(receipt, contest)]
+      : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest) : state && state.state !== "absent" && notice(last ? "info" : stateKind(state.state), last ? "Formulir lain" : stateWords(state.state), h("p", {}, `Revisi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
     // A form that is sent during a rehearsal would be deleted with it.
     nodes.unshift(checking && notice("warn", null, CHECKING), last?.lost ? lostNotice(work, contest, last, !item && !draft && !since) : last?.news && notice("good", "Sudah dikirim ulang", h("p", {}, last.news)));
     if (receipt && !item && !account?.token) nodes.unshift(expiredNotice());

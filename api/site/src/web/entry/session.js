@@ -52,7 +52,7 @@ export function signedOut(token) {
   return amend(token, { token: null });
 }
 
-/** Refreshes an officer's numbers and key for SMS. Any answer but 200, such as an older node's 404, changes nothing. */
+/** Refreshes an officer's numbers and key for SMS. Any answer but 200 changes nothing. */
 export async function askSms() {
   const now = await session();
   const answer = now?.role === "officer" && now.token && navigator.onLine && (await get("/me/sms", now.token));

@@ -53,8 +53,6 @@ export function waitingWords(item, signedIn) {
   if (!signedIn) return { label: item.state === "sent" ? "Terkirim" : "Tersimpan di HP", detail: "Masuk lagi supaya pengiriman dilanjutkan. Isian tidak hilang.", kind: "warn" };
   if (item.sms) return { label: "Lewat SMS", detail: "Saat ada internet, aplikasi mengambil tanda terima; formulir tidak tercatat dua kali.", kind: "info" };
   if (item.state === "sent") return { label: item.failures > 0 ? "Terkirim, belum dijawab" : "Terkirim", detail: "Menunggu jawaban server. Kalau sinyal putus, aplikasi menanyakan lagi dengan kunci yang sama; formulir tidak tercatat dua kali.", kind: "info" };
-  if (item.why === "scanner-unavailable") return { label: "Tersimpan di HP", detail: `${SCANNER_DOWN} Angka belum terkirim; hapus fotonya lewat Ubah isian kalau angka harus masuk sekarang.`, kind: "warn" };
-  if (item.progress) return { label: "Tersimpan di HP", detail: `Mengunggah foto ${item.progress[0] + 1} dari ${item.progress[1]}.`, kind: "info" };
   return { label: "Tersimpan di HP", detail: "Menunggu sinyal. Boleh ditutup; aplikasi mengirim sendiri saat dibuka dan ada sinyal.", kind: "info" };
 }
 
