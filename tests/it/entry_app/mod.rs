@@ -213,6 +213,15 @@ async fn blind_review_is_compared_with_the_reported_form() {
 
 #[tokio::test]
 #[ignore = "needs Node.js"]
+async fn served_scripts_parse_to_the_same_program_as_their_sources() {
+    let cluster = Cluster::create(&std::env::temp_dir(), 1, Vec::new(), None).await;
+    let mut settings = settings(&cluster);
+    settings["public"] = json!(cluster.nodes()[0].public);
+    browser::play(cluster, "served-scripts", &settings).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Node.js"]
 async fn javascript_unit_tests_pass() {
     let tests = browser::scripts().join("unit");
     let mut names: Vec<PathBuf> =
