@@ -31,37 +31,30 @@ async fn systemd_units_are_valid_and_confine_the_node() {
     run(&mut Command::new(project("docs/deploy/systemd/check"))).await.expect_well();
 }
 
+/// The project's files that have this extension, or whose `#!` line names one of the interpreters.
+async fn scripts(extension: &str, interpreters: &[&str]) -> Vec<PathBuf> {
+    let mut git = Command::new("git");
+    git.args(["ls-files", "--cached", "--others", "--exclude-standard", "-z"]).current_dir(project("."));
+    let listing = run(&mut git).await.expect_code(0).stdout;
+    let is_script = |file: &PathBuf| {
+        // Git also lists pictures, and files that are deleted.
+        let Ok(text) = std::fs::read_to_string(file) else { return false };
+        let shebang = text.lines().next().and_then(|line| line.strip_prefix("#!")).unwrap_or_default();
+        file.extension().is_some_and(|found| found == extension)
+            || shebang.split(['/', ' ']).any(|word| interpreters.contains(&word))
+    };
+    let scripts: Vec<PathBuf> = listing.split_terminator('\0').map(project).filter(is_script).collect();
+    assert!(!scripts.is_empty(), "no script for {interpreters:?}");
+    scripts
+}
+
 #[tokio::test]
 #[ignore = "needs linters"]
 async fn scripts_pass_their_linters() {
-    let scripts = [
-        "docs/deploy/systemd/check",
-        "docs/deploy/container/probe",
-        "docs/deploy/rakit-deploy",
-        ".ci/bin/c++",
-        ".ci/run",
-        ".ci/pgo",
-        ".ci/setup",
-        ".ci/release",
-        ".ci/releases",
-        ".ci/debian/rakit.postinst",
-        ".ci/debian/rakit.prerm",
-        ".ci/package",
-        "tests/fixtures/make",
-        "tests/newcomer/demo",
-        "tests/newcomer/run",
-        "tests/newcomer/host",
-        "tests/newcomer/release",
-        "tests/newcomer/package",
-    ];
-    run(Command::new(program("shellcheck")).args(scripts.map(project))).await.expect_code(0);
-    let scripts = [
-        "node/assets/make.py",
-        "tests/contract/hooks.py",
-        "tests/it/elections/recount.py",
-        "tests/newcomer/answers",
-    ];
-    run(Command::new(program("pyflakes3")).args(scripts.map(project))).await.expect_code(0);
+    let shell = scripts("sh", &["sh", "bash", "dash"]).await;
+    run(Command::new(program("shellcheck")).args(shell)).await.expect_code(0);
+    let python = scripts("py", &["python", "python3"]).await;
+    run(Command::new(program("pyflakes3")).args(python)).await.expect_code(0);
 }
 
 #[tokio::test]
