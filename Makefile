@@ -47,13 +47,13 @@ run_tests = @rm -f $(report); code=0; $(slots) $(nextest) --profile ci --run-ign
 noticed = if $(1); then exit 1; else [ $$? = 1 ]; fi
 
 .PHONY: help setup compilers runner servers command package-program optimised build build-tests demo install pictures unit test \
-	acceptance long check fmt clippy tidy deny doc bench pgo simulate shake chaos soak doctor fuzz contract release releases
+	acceptance long check fmt clippy javascript tidy deny doc bench pgo simulate shake chaos soak doctor fuzz contract release releases
 
 help: ## what there is
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 setup: ## install everything that tests and benchmarks need (Debian packages, cargo tools)
-	.ci/setup quick test check acceptance long measure
+	.ci/setup quick test check javascript acceptance long measure
 
 compilers:
 	@.ci/setup compile
@@ -107,7 +107,7 @@ long: build-tests servers ## the longest tests, which `.ci/run` leaves out; ARGS
 	$(build_releases)
 	$(call run_tests,--ignore-default-filter -E 'group(long) | binary_id(tests::it) & test(/^(photos::)?releases::/)' $(ARGS))
 
-check: fmt clippy tidy deny doc ## everything about the code that is not a test of what it does
+check: fmt clippy javascript tidy deny doc ## everything about the code that is not a test of what it does
 
 fmt:
 	cargo fmt --all --check
@@ -115,6 +115,10 @@ fmt:
 clippy: compilers
 	$(cargo) clippy $(cargo_flags) --all-targets -- -D warnings
 	$(cargo) clippy --locked -p store --no-default-features --lib -- -D warnings
+
+javascript:
+	@.ci/setup javascript
+	node tests/lint/check.mjs
 
 tidy: runner
 	$(nextest) --no-fail-fast --status-level fail -E 'package(tests) & test(/^tidy::/)'
