@@ -14,6 +14,7 @@ use kit::country::{contests_json, regions_csv};
 use serde_json::{Value, json};
 use tests::browser;
 use tests::cluster::Cluster;
+use tests::files::project;
 use tests::program::path_of;
 use tokio::process::Command;
 
@@ -209,6 +210,31 @@ async fn back_office_works_for_every_role() {
 #[ignore = "needs a browser and clamd"]
 async fn blind_review_is_compared_with_the_reported_form() {
     play("second-reading").await;
+}
+
+/// With `RAKIT_PHONE_RECORDS=FILE`, this writes the fixture of a release.
+#[tokio::test]
+#[ignore = "needs a browser and clamd"]
+async fn phone_stores_every_kind_of_record() {
+    let scanner = Clamd::start().await.unwrap();
+    let sms = ("RAKIT_SMS_NUMBERS".to_owned(), tests::sms::NUMBER.to_owned());
+    play_on(cluster(vec![scanner.setting(), sms]).await, "record-phone").await;
+}
+
+#[tokio::test]
+#[ignore = "needs a browser and clamd"]
+async fn app_opens_the_records_of_every_release() {
+    let scanner = Clamd::start().await.unwrap();
+    let files = std::fs::read_dir(project("tests/fixtures")).unwrap().map(|entry| entry.unwrap().path());
+    let fixtures: Vec<PathBuf> =
+        files.filter(|file| file.to_string_lossy().ends_with("-phone.json.gz")).collect();
+    assert!(!fixtures.is_empty());
+    for fixture in fixtures {
+        let cluster = cluster(vec![scanner.setting()]).await;
+        let mut settings = settings(&cluster);
+        settings["fixture"] = json!(fixture);
+        browser::play(cluster, "stored-records", &settings).await;
+    }
 }
 
 #[tokio::test]
