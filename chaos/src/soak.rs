@@ -45,7 +45,7 @@ pub struct Plan {
     #[arg(long, value_name = "FILE")]
     pub other: Option<PathBuf>,
     /// Do not fail if a gap between acknowledged writes exceeds its limit; only report it
-    #[arg(long, alias = "unjudged")]
+    #[arg(long)]
     pub no_latency_limits: bool,
     #[command(flatten)]
     pub common: CommonArguments,

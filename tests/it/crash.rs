@@ -49,7 +49,7 @@ async fn acknowledged_data_survives_a_failed_flush() {
 #[tokio::test]
 #[ignore = "needs the whole machine, and root for disk faults"]
 async fn checker_catches_nodes_that_skip_flushes() {
-    let ended = chaos(&["crash", "--rounds", "3", "--fault", "cut-all", "--plant", "no-flush"]).await;
+    let ended = chaos(&["crash", "--rounds", "3", "--fault", "cut-all", "--inject", "no-flush"]).await;
     if !skipped(&ended) {
         let ended = ended.expect_code(1);
         assert!(ended.stderr.contains("VIOLATION"), "{ended:?}");

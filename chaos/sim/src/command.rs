@@ -58,10 +58,10 @@ pub struct Arguments {
     #[arg(long)]
     shrink: bool,
     /// Inject a bug: the run must then fail.
-    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
+    #[arg(long = "inject", value_name = "BUG", value_enum)]
     bug: Option<InjectedBug>,
     /// Inject each bug in turn and show which checkers detected it.
-    #[arg(long, alias = "plants")]
+    #[arg(long)]
     injected_bugs: bool,
     /// Print JSON.
     #[arg(long)]

@@ -56,7 +56,7 @@ pub struct Plan {
     #[arg(long, value_enum)]
     pub fault: Vec<Fault>,
     /// Inject a bug into the nodes: the run must then fail
-    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
+    #[arg(long = "inject", value_name = "BUG", value_enum)]
     pub bug: Option<InjectedBug>,
     #[command(flatten)]
     pub common: CommonArguments,

@@ -33,10 +33,10 @@ pub struct Plan {
     #[arg(long, value_name = "N", default_value_t = 50)]
     pub kills: u32,
     /// Run the same kills on etcd for comparison, with its default timers and with shorter ones
-    #[arg(long, alias = "beside-etcd")]
+    #[arg(long)]
     pub compare_etcd: bool,
     /// Report write gaps that exceed their limit, but do not fail the run
-    #[arg(long, alias = "unjudged")]
+    #[arg(long)]
     pub no_latency_limits: bool,
     #[command(flatten)]
     pub common: CommonArguments,

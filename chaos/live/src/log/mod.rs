@@ -46,7 +46,7 @@ pub enum LogBug {
 #[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
     /// Inject only this bug; repeatable. Default: all
-    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
+    #[arg(long = "inject", value_name = "BUG", value_enum)]
     pub bugs: Vec<LogBug>,
     /// Hours that the witness stays offline, as measured by the nodes' clocks
     #[arg(long, value_name = "N", default_value_t = 24, value_parser = clap::value_parser!(u8).range(1..))]

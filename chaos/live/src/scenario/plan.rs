@@ -34,10 +34,10 @@ pub struct Plan {
     #[arg(long = "fault", value_name = "NAME")]
     pub faults: Vec<String>,
     /// Do not fail if a gap between acknowledged writes exceeds its limit; only report it.
-    #[arg(long, alias = "unjudged")]
+    #[arg(long)]
     pub no_latency_limits: bool,
     /// Inject a bug: the run must then fail. May be given more than once.
-    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
+    #[arg(long = "inject", value_name = "BUG", value_enum)]
     pub bugs: Vec<ScenarioBug>,
     /// Print the summary as JSON.
     #[arg(long)]

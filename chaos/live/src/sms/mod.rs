@@ -55,7 +55,7 @@ pub struct Plan {
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
     /// Inject this bug; repeatable. The run must then exit with 1
-    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
+    #[arg(long = "inject", value_name = "BUG", value_enum)]
     pub bugs: Vec<SmsBug>,
     #[command(flatten)]
     pub common: CommonArguments,

@@ -31,7 +31,7 @@ pub struct Plan {
     #[command(flatten)]
     pub common: CommonArguments,
     /// Report slow writes and leader changes, but do not fail
-    #[arg(long, alias = "unjudged")]
+    #[arg(long)]
     pub no_latency_limits: bool,
 }
 
