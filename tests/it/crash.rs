@@ -38,7 +38,6 @@ async fn leader_with_a_hung_disk_loses_leadership() {
 #[tokio::test]
 #[ignore = "needs the whole machine, and root for disk faults"]
 async fn acknowledged_data_survives_a_failed_flush() {
-    // The test runs two rounds: one with the Raft log in RocksDB, and one with the log in segment files.
     let ended = chaos(&["crash", "--rounds", "2", "--fault", "fail-flush"]).await;
     if !skipped(&ended) {
         let ended = ended.expect_code(0);

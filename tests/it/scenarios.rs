@@ -196,7 +196,7 @@ async fn rollout_fails_no_request_while_listening_sockets_stay_open() {
 }
 
 #[tokio::test]
-#[ignore = "needs the whole machine, clamd and an earlier release"]
+#[ignore = "needs the whole machine, clamd and the previous release"]
 async fn interrupted_rollout_resumes_or_rolls_back() {
     const ROUNDS: &str = "a roll-out goes on where it was, or leads back";
     let other = releases::newest().program();
@@ -210,7 +210,7 @@ async fn interrupted_rollout_resumes_or_rolls_back() {
 }
 
 #[tokio::test]
-#[ignore = "needs the whole machine, clamd and an earlier release"]
+#[ignore = "needs the whole machine, clamd and the previous release"]
 async fn nodes_of_different_releases_reach_the_same_state() {
     const STATE: &str = "one index, one state (P6)";
     let other = releases::newest().program();

@@ -30,13 +30,13 @@ mod tests {
     #[test]
     fn decreasing_feature_level_or_log_time_is_detected() {
         let mut levels = Levels::default();
-        assert_eq!(levels.saw(1, 5, 1, 100), None);
-        assert_eq!(levels.saw(2, 9, 2, 100), None);
-        assert_eq!(levels.saw(3, 7, 1, 100), None);
-        assert!(levels.saw(3, 10, 1, 100).is_some());
+        assert_eq!(levels.saw(1, 5, 11, 100), None);
+        assert_eq!(levels.saw(2, 9, 12, 100), None);
+        assert_eq!(levels.saw(3, 7, 11, 100), None);
+        assert!(levels.saw(3, 10, 11, 100).is_some());
         let mut levels = Levels::default();
-        assert_eq!(levels.saw(1, 5, 1, 100), None);
-        assert!(levels.saw(1, 6, 1, 99).is_some());
-        assert!(levels.saw(2, 5, 1, 101).is_some());
+        assert_eq!(levels.saw(1, 5, 11, 100), None);
+        assert!(levels.saw(1, 6, 11, 99).is_some());
+        assert!(levels.saw(2, 5, 11, 101).is_some());
     }
 }

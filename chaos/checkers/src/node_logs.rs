@@ -37,8 +37,6 @@ const CAUSES: &[Cause] = &[
     // The `hangs` fault makes the disk block writes without returning an error.
     Cause { text: "the disk failed; this process ends now", fault: "hangs" },
     Cause { text: "a log write timed out", fault: "hangs" },
-    // Release 0.3.0 reports a timed-out log write with this text.
-    Cause { text: "a write waited too long for the disk", fault: "hangs" },
     // The node may read its certificate files while they are being replaced, and find that they do not match. The
     // replacement is complete by the node's next poll.
     Cause { text: "new certificates are not used", fault: "new authority" },
@@ -92,7 +90,8 @@ Error: not one of ours
         let error = "2026-01-01T00:00:02.000000Z ERROR cluster::equality: the state of a node differs\n";
         let violation = check(2, &format!("{error}{CALM}{error}"), &["disk of the leader hangs"]).unwrap();
         assert!(violation.contains("node 2") && violation.contains("1 more"), "{violation}");
-        let error = "2026-01-01T00:00:02.000000Z ERROR cluster::watchdog: a write waited too long for the disk; this node ends\n";
+        let error =
+            "2026-01-01T00:00:02.000000Z ERROR cluster::watchdog: a log write timed out; this node exits\n";
         assert!(check(2, error, &["kill of one", "power loss of all"]).is_some());
         assert_eq!(check(2, error, &["kill of one", "disk of the leader hangs"]), None);
         let error = "2026-01-01T00:00:02.000000Z ERROR store::machine::verify: the data could not be read to its end\n";

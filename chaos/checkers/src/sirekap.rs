@@ -28,8 +28,6 @@ pub struct File {
     /// Code of the region or station.
     pub code: String,
     pub content: SirekapContent,
-    /// Whether the file may come from a release before 0.5.0, whose progress includes held forms.
-    pub may_count_held: bool,
 }
 
 impl File {
@@ -54,10 +52,8 @@ impl File {
             SirekapContent::Region { sums, .. } => {
                 let sums = sums.clone().trimmed();
                 let mut states = history.states(code).take(if at_rest { 1 } else { usize::MAX });
-                let known = states.any(|(state, held)| {
-                    let counts_held = self.may_count_held && state.reported == sums.reported;
-                    state.votes == sums.votes && (state.reported == sums.reported + held || counts_held)
-                });
+                let known = states
+                    .any(|(state, held)| state.votes == sums.votes && state.reported == sums.reported + held);
                 (!known).then(|| format!("{source}: {code} has {sums:?}, which the count did not come to"))
             }
             SirekapContent::Station(None) if at_rest => {
@@ -86,12 +82,12 @@ mod tests {
         let children = children.iter().map(|line| line.to_vec()).collect();
         let sums = Sums { reported, votes: votes.to_vec() };
         let content = SirekapContent::Region { sums, children, reported: lines };
-        File { source: "node 1".to_owned(), code: "3101011001".to_owned(), content, may_count_held: false }
+        File { source: "node 1".to_owned(), code: "3101011001".to_owned(), content }
     }
 
     fn station(votes: Option<&[u64]>) -> File {
         let content = SirekapContent::Station(votes.map(<[u64]>::to_vec));
-        File { source: "node 1".to_owned(), code: "3101011001001".to_owned(), content, may_count_held: false }
+        File { source: "node 1".to_owned(), code: "3101011001001".to_owned(), content }
     }
 
     #[test]
@@ -116,11 +112,10 @@ mod tests {
     }
 
     #[test]
-    fn held_form_counts_as_progress_only_in_an_earlier_release() {
+    fn held_form_does_not_count_as_progress() {
         let file = |progress| region(progress, &[11, 1, 0], &[&[11, 1, 0], &[]], None);
         assert_eq!(file(1).end(&some(), false), None);
         assert!(file(2).end(&some(), false).is_some());
-        assert_eq!(File { may_count_held: true, ..file(2) }.end(&some(), false), None);
     }
 
     #[test]

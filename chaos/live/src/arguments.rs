@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use clap::builder::RangedI64ValueParser;
+
 use super::RunError;
 
 /// The program under test, and the place for its data.
@@ -34,4 +36,9 @@ impl CommonArguments {
     pub(super) fn parent_dir(&self) -> PathBuf {
         self.dir.clone().unwrap_or_else(std::env::temp_dir)
     }
+}
+
+/// Parses `--level`: a feature level at which a node serves.
+pub(crate) fn served_level() -> RangedI64ValueParser<u32> {
+    clap::value_parser!(u32).range(i64::from(tally::LEVEL_FLOOR)..=i64::from(tally::LEVEL_NEWEST))
 }

@@ -7,7 +7,7 @@ use chaos_checkers::log::{self, Revisions, SignedCheckpoint};
 use kit::wait::{PATIENCE, poll_every};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
-use tally::log::{Entry, LOG_LEVEL};
+use tally::log::Entry;
 use tlog::tree::Hash;
 
 use super::fleet::Fleet;
@@ -39,12 +39,6 @@ fn members(fleet: &Fleet) -> Vec<Visitor> {
     let places = fleet.members();
     let all = fleet.visitors().into_iter().enumerate();
     all.filter(|(place, _)| places.contains(place)).map(|(_, node)| node).collect()
-}
-
-/// Whether the cluster's feature level is high enough for the transparency log.
-pub(super) async fn is_kept(fleet: &Fleet) -> Result<bool, RunError> {
-    let (_, node) = fleet.numbered().pop().ok_or_else(|| harness("no nodes"))?;
-    Ok(node.status().await.map_err(violation)?.value.level >= LOG_LEVEL)
 }
 
 /// Checks each member's latest checkpoint. Then downloads the whole transparency log from the last member in the list,
@@ -83,12 +77,10 @@ pub(super) async fn signed(fleet: &Fleet, record: &Record) -> Result<(), RunErro
     Ok(())
 }
 
-/// Checks the final log, if the cluster keeps one. Call after writes have stopped.
+/// Checks the final log. Call after writes have stopped.
 pub(super) async fn finish(fleet: &Fleet, record: &Record) -> Result<(), RunError> {
-    if is_kept(fleet).await? {
-        let result = whole(fleet, record, &acknowledged(record, u64::MAX)?).await;
-        record.checked(CHECKER, result.err());
-    }
+    let result = whole(fleet, record, &acknowledged(record, u64::MAX)?).await;
+    record.checked(CHECKER, result.err());
     Ok(())
 }
 

@@ -163,7 +163,7 @@ impl MatchedHistory {
         let explains = |form: &Option<Form>| {
             next(form.as_ref(), &refused.asked, large).err().is_some_and(|why| why.code() == code)
         };
-        // From feature level 2 on, a reviewer can read each revision only once, whatever the outcome of that reading.
+        // A reviewer can read each revision only once, whatever the outcome of that reading.
         let has_read = |step: Option<&Step>| {
             let asked = step.map(|step| (step.asked.by, step.asked.seen, step.asked.action));
             asked.is_some_and(|(by, seen, action)| {

@@ -5,8 +5,6 @@
 //! This exposes a node that treats cached data as durable: it would acknowledge forms that only the leader's disk
 //! holds.
 
-use std::fs::DirEntry;
-
 use futures_util::future::try_join;
 use kit::wait::{PATIENCE, poll};
 
@@ -16,14 +14,10 @@ use crate::officers::{OFFICERS, first_own};
 use crate::runner::Stage;
 use crate::{RunError, batches, harness, violation};
 
-/// The feature level from which a node keeps its Raft log in segment files. A released level never changes.
-const SEGMENTS_LEVEL: u32 = 6;
-
 /// Makes a follower's flush fail. Returns that follower's position once all nodes are up again. Call only while writes
 /// are stopped.
 pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     let Stage { fleet, officers, record, say, .. } = stage;
-    wait_for_segments(fleet).await?;
     let leader = fleet.require_leader().await?;
     let (target, absent) = ((leader + 1) % NODES, (leader + 2) % NODES);
     fleet.kill(absent);
@@ -41,21 +35,6 @@ pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     fleet.start(&[target, absent]).await?;
     fleet.start(&[leader]).await?;
     require_exit_code(&end).map(|()| target)
-}
-
-/// Waits until every node has moved its Raft log to segment files. Returns at once if the feature level is too low for
-/// segments.
-async fn wait_for_segments(fleet: &Fleet) -> Result<(), RunError> {
-    if fleet.operator(0)?.cluster().await.map_err(harness)?.value.level < SEGMENTS_LEVEL {
-        return Ok(());
-    }
-    for place in 0..NODES {
-        let segments = fleet.data_of(place)?.join("segments");
-        let is_segment = |file: DirEntry| file.file_name().to_string_lossy().starts_with("log-");
-        let has_moved = async || std::fs::read_dir(&segments).ok()?.flatten().any(is_segment).then_some(());
-        poll(PATIENCE, has_moved).await.ok_or_else(|| harness("a log does not move to segments"))?;
-    }
-    Ok(())
 }
 
 /// Waits until the node has exited, repairs its disk and restarts the node at once. Returns the exit status.

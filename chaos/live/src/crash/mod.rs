@@ -46,9 +46,6 @@ pub struct Plan {
     /// Number of rounds; each round injects one fault
     #[arg(long, value_name = "N", default_value_t = 8)]
     pub rounds: u32,
-    /// Rounds to run before raising the feature level, which moves the Raft log to segment files. Default: half of them
-    #[arg(long, value_name = "N")]
-    pub database_rounds: Option<u32>,
     /// Random seed
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
@@ -80,7 +77,7 @@ pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, R
     let power = faults.iter().any(|fault| fault.needs_disks());
     let bug = bug.or_else(|| faults.contains(&Fault::HangLeader).then_some(InjectedBug::Machine));
     let overrides = vec![("RAKIT_LOG_ENTRIES_KEPT".to_owned(), ENTRIES_KEPT.to_string())];
-    let blueprint = Blueprint { bug, power, overrides, level: 1, ..Blueprint::new(rakit, &plan.common) };
+    let blueprint = Blueprint { bug, power, overrides, ..Blueprint::new(rakit, &plan.common) };
     runner::run_with_report(&blueprint, say, async |stage, report| play(stage, plan, report).await)
 }
 
@@ -96,13 +93,6 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
             rng.shuffle(&mut deck);
         }
         let Some(fault) = deck.pop() else { break };
-        if number - 1 == plan.database_rounds.unwrap_or(plan.rounds / 2) {
-            // Ask the node for its newest feature level, because the program under test may be an older release.
-            let cluster = stage.fleet.operator(0)?.cluster().await.map_err(super::harness)?.value;
-            let known = cluster.own().and_then(|own| own.levels.as_ref()).map(|levels| levels.newest);
-            stage.fleet.raise_level(known.unwrap_or(tally::LEVEL_NEWEST)).await?;
-            (stage.say)("the level is raised: the log moves to segments");
-        }
         if number.is_multiple_of(SNAPSHOT_ROUNDS) {
             try_join_all((0..NODES).map(|place| stage.fleet.build_snapshot(place))).await?;
         }

@@ -52,9 +52,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, store: Option<Seaweed>) -> Res
     }
     let runbooks = if plan.sites { Runbook::AT_SITES } else { Runbook::IN_ONE_ROOM };
     let mut users = Users::prepare(stage, runbooks.len()).await?;
-    if plan.level >= tally::amendment::DISQUALIFICATION_LEVEL {
-        users.decide(&stage.fleet).await?;
-    }
+    users.decide(&stage.fleet).await?;
     (stage.say)("the rehearsal is over, and the contest is amended");
     let mut violations = users.send_forms(stage).await?;
     for runbook in runbooks {

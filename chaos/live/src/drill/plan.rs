@@ -4,6 +4,7 @@ use clap::builder::RangedI64ValueParser;
 use clap::value_parser;
 
 use crate::CommonArguments;
+use crate::arguments::served_level;
 
 /// The arguments of `drill`.
 #[derive(clap::Args, Clone, Debug)]
@@ -12,8 +13,8 @@ pub struct Plan {
     #[arg(long, value_name = "N", default_value_t = 3)]
     #[arg(value_parser = RangedI64ValueParser::<usize>::new().range(3..=5))]
     pub nodes: usize,
-    /// Feature level, at least 8; for an older release, give a level that it supports
-    #[arg(long, value_name = "N", default_value_t = tally::LEVEL_NEWEST, value_parser = value_parser!(u32).range(8..))]
+    /// Feature level
+    #[arg(long, value_name = "N", default_value_t = tally::LEVEL_NEWEST, value_parser = served_level())]
     pub level: u32,
     /// Number of forms to write before and after each step
     #[arg(long, value_name = "N", default_value_t = 300, value_parser = value_parser!(u64).range(1..=2_000))]

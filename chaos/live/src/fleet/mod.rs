@@ -117,9 +117,6 @@ impl Fleet {
         fleet.start(&every).await?;
         let officers = fleet.officers(blueprint.guests);
         fleet.wait_founded().await?;
-        // Set the feature level on the running cluster too. An older release has no `rakit init --level`, so it starts
-        // at level 1.
-        fleet.raise_level(blueprint.level).await?;
         fleet.found(&officers, blueprint.stations).await?;
         Ok((fleet, officers, skipped))
     }

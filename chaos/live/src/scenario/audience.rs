@@ -76,7 +76,6 @@ pub(super) struct AudienceContext<'r> {
     pub(super) clients: &'r AudienceClients,
     /// Whether photos are uploaded, which needs a virus scanner.
     pub(super) photographs: bool,
-    pub(super) has_other_release: bool,
     pub(super) injected: BugSet<'r>,
     pub(super) silence: &'r Silence,
     pub(super) codes: &'r CodesState,
@@ -115,7 +114,6 @@ impl<'r> AudienceContext<'r> {
             injected: self.injected,
             silence: self.silence,
             flagged: &self.clients.flagged,
-            has_other_release: self.has_other_release,
         }
     }
 

@@ -129,8 +129,7 @@ fn prepare(plan: &Plan, rakit: PathBuf, scanner: Option<&Clamd>) -> Result<(Vec<
         bug: needs(Needs::Library).then_some(InjectedBug::Machine),
         ports: if needs(Needs::Ports) { Ports::Held } else { Ports::Closed },
         founders,
-        // With two releases, default to feature level 1, because the other release may support no higher level.
-        level: plan.level.unwrap_or(if has_releases { 1 } else { tally::LEVEL_NEWEST }),
+        level: plan.level.unwrap_or(if has_releases { tally::LEVEL_FLOOR } else { tally::LEVEL_NEWEST }),
         overrides: scanner.into_iter().map(Clamd::setting).collect(),
         ..Blueprint::new(rakit, &plan.common)
     };
@@ -208,7 +207,6 @@ async fn inject_and_check(
         public: ReaderContext { nodes: &readers, record, stop: &stop_audience },
         clients: &clients,
         photographs: !record.excused("photos"),
-        has_other_release: plan.other.is_some(),
         injected,
         silence: &silence,
         codes: &CodesState::default(),
@@ -264,9 +262,5 @@ async fn check(
     (stage.say)(&format!("the order of {operations} operations was checked in {took_ms} ms"));
     report.numbers.push(("order judged".to_owned(), format!("{operations} operations in {took_ms} ms")));
     report.numbers.push(("most memory of each node".to_owned(), verdicts::memory(record)));
-    if !log_checks::is_kept(fleet).await? {
-        stage.fleet.finish_upgrade().await?;
-        (stage.say)("the level is raised: the forms of both releases enter the transparency log");
-    }
-    log_checks::finish(&stage.fleet, record).await
+    log_checks::finish(fleet, record).await
 }

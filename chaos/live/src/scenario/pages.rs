@@ -124,11 +124,8 @@ fn read(html: &str) -> Option<(u64, PageNumbers)> {
     let (version, index) = if as_of.contains("Belum ada formulir") {
         (0, 0)
     } else {
-        // Releases before 0.3.0 show the version and the index in the page's heading, so fall back to the heading.
-        let details = part(html, "id=\"asal\"", "</p>").unwrap_or(as_of);
-        // Releases after 0.4.0 have the index only in an attribute.
-        let index = part(details, "indeks ", "<").or_else(|| part(html, "data-index=\"", "\""));
-        (number(part(details, "versi ", "<")?)?, number(index?)?)
+        let version = part(part(html, "id=\"asal\"", "</p>")?, "versi ", "<")?;
+        (number(version)?, number(part(html, "data-index=\"", "\"")?)?)
     };
     let (reported, stations) =
         part(part(html, "id=\"progres\"", "</p>")?, "</strong>", " TPS")?.split_once(" dari ")?;
@@ -145,7 +142,7 @@ fn read(html: &str) -> Option<(u64, PageNumbers)> {
     };
     let children =
         part(html, "id=\"baris\"", "</tbody>")?.split("<tr>").skip(1).map(row).collect::<Option<_>>()?;
-    // A page with bases leaves held forms out of its progress, and gives their number beside it.
+    // The page leaves held forms out of its progress, and gives their number beside it.
     let held =
         part(html, "data-bases", " ditahan, tidak dijumlahkan").and_then(|marks| marks.rsplit('>').next());
     let (reported, stations) = (number(reported)? + held.map_or(Some(0), number)?, number(stations)?);
@@ -175,8 +172,9 @@ mod tests {
 
     /// An excerpt of a rendered results page with two table rows. It keeps only the parts that contain numbers. The
     /// tests replace each `~` with an en dash.
-    const PAGE: &str = r#"<h1><small>Presiden</small>DESA</h1>
-<p class="as-of" id="per" data-live>Data per <strong>14 Februari 2024 15.50.03 WIB</strong> <span>versi 1.012</span> <span>indeks 20.300</span></p>
+    const PAGE: &str = r#"<body data-index="20300"><h1><small>Presiden</small>DESA</h1>
+<p class="as-of" id="per" data-live>Data per <strong>14 Februari 2024 15.50.03 WIB</strong></p>
+<p class="note" id="asal" data-live>Data wilayah ini: <span>versi 1.012</span>.</p>
 <section class="card progress" id="progres" data-live aria-label="Progres">
 <p><strong>50,00 %</strong> 1 dari 2 TPS masuk</p>
 <ol class="options" id="suara" data-live>

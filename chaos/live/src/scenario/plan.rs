@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use super::bugs::ScenarioBug;
 use super::scenarios::Scenario;
 use crate::CommonArguments;
+use crate::arguments::served_level;
 
 /// The arguments of `live`.
 #[derive(clap::Args, Clone, Debug)]
@@ -27,8 +28,8 @@ pub struct Plan {
     /// Binary of another release, for upgrades from and to it.
     #[arg(long, value_name = "FILE")]
     pub other: Option<PathBuf>,
-    /// Feature level to start at. Default: the newest, or 1 if another release takes part.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=i64::from(tally::LEVEL_NEWEST)))]
+    /// Feature level. Default: the newest, or the previous release's if that release takes part.
+    #[arg(long, value_name = "N", value_parser = served_level())]
     pub level: Option<u32>,
     /// Use only this fault of the scenario, as named by `rakit-chaos list`; may be repeated.
     #[arg(long = "fault", value_name = "NAME")]
@@ -79,8 +80,11 @@ mod tests {
 
     #[test]
     fn command_line_repeats_every_option_that_changes_the_run() {
-        let line = "rakit-chaos live upgrades --nodes 5 --seconds 9 --seed 7 --other old/rakit --level 8 \
-                    --fault 'kill' --no-latency-limits --inject lost-photo --rakit new/rakit";
+        let line = format!(
+            "rakit-chaos live upgrades --nodes 5 --seconds 9 --seed 7 --other old/rakit --level {} \
+                    --fault 'kill' --no-latency-limits --inject lost-photo --rakit new/rakit",
+            tally::LEVEL_FLOOR
+        );
         let words = line.split(' ').skip(1).map(|word| word.trim_matches('\''));
         let matches = Plan::augment_args(Command::new("live")).try_get_matches_from(words).unwrap();
         assert_eq!(Plan::from_arg_matches(&matches).unwrap().command_line(), line);

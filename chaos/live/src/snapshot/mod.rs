@@ -32,7 +32,8 @@ const DEFAULT_RETENTION_FROM: u64 = 1024 * 1024 * 1024;
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
     let mut blueprint = Blueprint::new(rakit, &plan.common);
     blueprint.founders.extend(plan.other.clone());
-    blueprint.level = plan.level;
+    blueprint.level =
+        plan.level.unwrap_or(if plan.other.is_some() { tally::LEVEL_FLOOR } else { blueprint.level });
     blueprint.stations = country::STATIONS + FILLED;
     if plan.bytes() < DEFAULT_RETENTION_FROM {
         // Shorten the log retention: even with little data, the log must be purged so that a new node needs the

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use crate::CommonArguments;
+use crate::arguments::served_level;
 
 /// Number of extra stations that are preloaded with revisions. The run's writing clients do not use them.
 pub(super) const FILLED: u64 = 4_000;
@@ -25,9 +26,9 @@ pub struct Plan {
     /// Another release for the senders; the new node runs the program under test
     #[arg(long, value_name = "FILE")]
     pub other: Option<PathBuf>,
-    /// Feature level; for an older release, give a level that it supports
-    #[arg(long, value_name = "N", default_value_t = tally::LEVEL_NEWEST)]
-    pub level: u32,
+    /// Feature level. Default: the newest, or the previous release's with --other
+    #[arg(long, value_name = "N", value_parser = served_level())]
+    pub level: Option<u32>,
     #[command(flatten)]
     pub common: CommonArguments,
     /// Report slow writes and leader changes, but do not fail

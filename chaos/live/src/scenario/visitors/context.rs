@@ -24,7 +24,6 @@ pub(in crate::scenario) struct VisitorContext<'r> {
     pub(in crate::scenario) injected: BugSet<'r>,
     pub(in crate::scenario) silence: &'r Silence,
     pub(in crate::scenario) flagged: &'r FlaggedStations,
-    pub(in crate::scenario) has_other_release: bool,
 }
 
 pub(super) fn some_region(regions: &[String], rng: &mut Rng) -> String {

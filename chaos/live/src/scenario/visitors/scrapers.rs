@@ -105,12 +105,7 @@ async fn fetch(context: VisitorContext<'_>, visitor: &Visitor, code: &str) -> Op
     let source = format!("Sirekap's file of node {}", visitor.id);
     match read(code, &body) {
         Ok(parsed) => {
-            let file = File {
-                source,
-                code: code.to_owned(),
-                content: parsed,
-                may_count_held: context.has_other_release,
-            };
+            let file = File { source, code: code.to_owned(), content: parsed };
             context.record.checked("sirekap", file.check());
             Some(file)
         }
