@@ -21,7 +21,7 @@ pub enum InjectedBug {
     SkippedDeduplication,
     /// Rows survive a crash but the applied position does not, so entries are applied twice.
     DoubleApply,
-    /// Raft votes are not written to disk. Neither is the record of how far the log has been flushed.
+    /// A node forgets its Raft vote at each restart.
     ForgottenVote,
     /// Snapshots lack the idempotency records.
     SnapshotLacksRequests,
@@ -42,30 +42,28 @@ pub enum InjectedBug {
 }
 
 impl InjectedBug {
-    /// The storage faults that cause this bug on `node`, as (name prefix, fault) pairs. A fault applies to every
-    /// database whose name starts with the prefix.
-    pub(super) fn in_store(self, node: u64) -> Vec<(&'static str, StoreBug)> {
-        const VOTE: [u8; 2] = [0, 3];
+    /// The fault of the state database that causes this bug on `node`, if any.
+    pub(super) fn in_state(self, node: u64) -> Option<StoreBug> {
         const LEDGER: u8 = 0x10;
         const TALLY: u8 = 0x17;
         const AGGREGATE: u8 = 0x19;
         const REQUEST: u8 = 0x1b;
         match self {
-            Self::UnsyncedAcknowledgement => vec![("log", StoreBug::LyingFlush(20))],
-            Self::SkippedDeduplication => vec![("state", StoreBug::Hides(vec![REQUEST], 1))],
-            Self::DoubleApply => vec![("state", StoreBug::Tears(vec![0]))],
-            Self::ForgottenVote => vec![("log", StoreBug::Drops(VOTE.to_vec(), 1))],
-            Self::SnapshotLacksRequests => vec![("state", StoreBug::Omits(vec![REQUEST]))],
-            Self::SnapshotLacksSums => vec![("state", StoreBug::Omits(vec![AGGREGATE]))],
-            Self::WrongAggregate => vec![("state", StoreBug::Drops(vec![AGGREGATE], 211))],
-            Self::ForgottenLevel => vec![("state", StoreBug::Drops(vec![LEDGER], 5))],
-            Self::UnevenApply if node == 2 => vec![("state", StoreBug::Hides(vec![TALLY], 97))],
+            Self::SkippedDeduplication => Some(StoreBug::Hides(vec![REQUEST], 1)),
+            Self::DoubleApply => Some(StoreBug::Tears(vec![0])),
+            Self::SnapshotLacksRequests => Some(StoreBug::Omits(vec![REQUEST])),
+            Self::SnapshotLacksSums => Some(StoreBug::Omits(vec![AGGREGATE])),
+            Self::WrongAggregate => Some(StoreBug::Drops(vec![AGGREGATE], 211)),
+            Self::ForgottenLevel => Some(StoreBug::Drops(vec![LEDGER], 5)),
+            Self::UnevenApply if node == 2 => Some(StoreBug::Hides(vec![TALLY], 97)),
             Self::UnevenApply
             | Self::LeaderRestore
             | Self::StaleRead
             | Self::RetryWithNewKey
             | Self::ForgottenAge
-            | Self::SlowElection => Vec::new(),
+            | Self::UnsyncedAcknowledgement
+            | Self::ForgottenVote
+            | Self::SlowElection => None,
         }
     }
 
@@ -100,12 +98,6 @@ impl InjectedBug {
             return Timers { election_min_ms: 10_000, election_max_ms: 10_500, ..Timers::LAN };
         }
         Timers::LAN
-    }
-
-    /// Whether this bug also needs flushes of the `SYNCED` file to be skipped. That file records how far the log has
-    /// been flushed, so the node could use a correct one to detect the bug.
-    pub(super) const fn lies_about_marks(self) -> bool {
-        matches!(self, Self::UnsyncedAcknowledgement | Self::ForgottenVote)
     }
 
     /// The bug's name on the command line.

@@ -9,16 +9,16 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use chaos_checkers::rng::Rng;
 use parking_lot::Mutex;
 use store::engine::disk::Space;
-use store::engine::memory_faults::InjectedFault as StoreBug;
-use store::{Flusher, Log, LogClock, MemoryDisk, MemoryEngine, Options, StateMemory};
+use store::{Flusher, Log, LogClock, MemoryDisk, MemoryEngine, Options, StateMemory, StoreError, Vote};
 use tokio::sync::Notify;
 
+use super::bugs::InjectedBug;
 use super::moment::{sleep_ms, store_us};
 use super::trace::{Kind, Trace};
 
 const AMPLE_SPACE: Space = Space { free_bytes: 1 << 40, total_bytes: 1 << 41 };
-/// The file that records how far the Raft log has been flushed.
-const MARKS: &str = "SYNCED";
+/// With [`InjectedBug::UnsyncedAcknowledgement`], only one in this many flushes reaches the disk.
+const FLUSHES_PER_REAL_ONE: u64 = 200;
 /// Small segments, so that a run fills and recycles many.
 const SEGMENT_BYTES: u32 = 8 * 1024;
 /// Interval at which a hanging flush checks whether it may continue.
@@ -33,24 +33,27 @@ pub(super) struct DiskState {
     flush_ms: Arc<AtomicU64>,
     hangs: Arc<AtomicBool>,
     fails: Arc<AtomicBool>,
-    marks_lie: bool,
-    /// Whether a database has an injected bug. Caches, buffers and log segments are then disabled, because they would
-    /// hide the bug.
-    injected: bool,
+    bug: Option<InjectedBug>,
+    /// The content at the last real flush. Set only if the other flushes do nothing.
+    durable: Arc<Mutex<Option<MemoryDisk>>>,
     trace: Trace,
 }
 
 impl DiskState {
-    pub(super) fn new(node: u64, rng: Rng, trace: Trace) -> Self {
+    pub(super) fn new(node: u64, rng: Rng, bug: Option<InjectedBug>, trace: Trace) -> Self {
+        let content = MemoryDisk::new();
+        if let Some(fault) = bug.and_then(|bug| bug.in_state(node)) {
+            content.inject_fault("state", &fault);
+        }
         Self {
             node,
-            content: Arc::new(Mutex::new(MemoryDisk::new())),
+            content: Arc::new(Mutex::new(content)),
             rng: Arc::new(Mutex::new(rng)),
             flush_ms: Arc::new(AtomicU64::new(2)),
             hangs: Arc::default(),
             fails: Arc::default(),
-            marks_lie: false,
-            injected: false,
+            bug,
+            durable: Arc::default(),
             trace,
         }
     }
@@ -68,14 +71,14 @@ impl DiskState {
     pub(super) fn settle(&self) {
         let mut content = self.content.lock();
         let left = content.copy_with(&mut |path, count| self.surviving(path, count));
-        *content = left;
+        *content = self.durable.lock().take().unwrap_or(left);
     }
 
     /// Randomly chooses how much unflushed data at `path` survives a crash. `count` is the number of unflushed writes
     /// or bytes.
     fn surviving(&self, path: &str, count: usize) -> usize {
         // The state database has no write-ahead log. It is persisted only by a flush, which writes whole tables.
-        if path.starts_with("state") || (path == MARKS && self.marks_lie) {
+        if path.starts_with("state") {
             return 0;
         }
         let mut rng = self.rng.lock();
@@ -110,16 +113,12 @@ impl DiskState {
         self.content.lock().set_space(AMPLE_SPACE);
     }
 
-    /// Injects a bug into the databases whose names start with `begin`.
-    pub(super) fn inject(&mut self, begin: &str, bug: &StoreBug) {
-        self.injected = true;
-        self.content.lock().inject_fault(begin, bug);
-    }
-
-    /// Injects a bug: the `SYNCED` file, which records how far the log is durable, is itself never flushed again.
-    pub(super) fn inject_lying_marks(&mut self) {
-        self.marks_lie = true;
-        self.content.lock().inject_lying_sync(MARKS);
+    /// Injects [`InjectedBug::ForgottenVote`], if it is planned: clears the vote of a log that was just opened.
+    pub(super) fn forget_vote(&self, log: &Log<MemoryEngine>) -> Result<(), StoreError> {
+        if self.bug != Some(InjectedBug::ForgottenVote) {
+            return Ok(());
+        }
+        log.save_vote(Vote::default(), Box::new(drop))
     }
 
     /// The store's options for this disk. Flushes are performed by [`DiskState::drive`]. A failed flush calls `fatal`.
@@ -127,14 +126,15 @@ impl DiskState {
         let work = Arc::clone(work);
         // Choose random cache and buffer sizes at each node start, to check that the state does not depend on them.
         let rows = || match self.rng.lock().below(4) {
-            _ if self.injected => 0,
+            // Caches and buffers would hide a bug in the database.
+            _ if self.bug.is_some_and(|bug| bug.in_state(self.node).is_some()) => 0,
             0 => 4,
             1 => 32,
             2 => 256,
             _ => 2_048,
         };
         Options {
-            segment_bytes: (!self.injected).then_some(SEGMENT_BYTES),
+            segment_bytes: Some(SEGMENT_BYTES),
             memory: StateMemory {
                 buffer_bytes_max: rows() * 1024,
                 cached_rows_max: rows(),
@@ -149,17 +149,9 @@ impl DiskState {
         }
     }
 
-    fn fail_next_flush(&self, log: &Log<MemoryEngine>) {
-        if !self.injected && !log.can_begin_segments() {
-            self.content().fail_next_file_sync("segments/log-");
-        } else if let Some(database) = self.content().database("log") {
-            database.fail_next_sync();
-        }
-    }
-
     /// Performs the flushes that `log` requests, for as long as the node's process runs.
     pub(super) async fn drive(self, log: Log<MemoryEngine>, work: Arc<Notify>) {
-        loop {
+        for flush in 0_u64.. {
             work.notified().await;
             let took_ms = self.rng.lock().between(1, self.flush_ms.load(Ordering::Relaxed));
             sleep_ms(took_ms).await;
@@ -167,9 +159,14 @@ impl DiskState {
                 sleep_ms(HANG_ROUND_MS).await;
             }
             if self.fails.swap(false, Ordering::Relaxed) {
-                self.fail_next_flush(&log);
+                self.content().fail_next_file_sync("segments/log-");
             }
             log.drive();
+            if self.bug == Some(InjectedBug::UnsyncedAcknowledgement)
+                && flush.is_multiple_of(FLUSHES_PER_REAL_ONE)
+            {
+                *self.durable.lock() = Some(self.content().copy());
+            }
             self.trace.add(Kind::Flushed, &[self.node, took_ms]);
         }
     }

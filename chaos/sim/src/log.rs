@@ -8,7 +8,7 @@ use chaos_checkers::Violation;
 use chaos_checkers::log::{Revisions, check_entries, head_of};
 use store::{MemoryEngine, View};
 use tally::command::{Command, Item, Principal};
-use tally::log::{Entry, LOG_LEVEL, LogCommand};
+use tally::log::{Entry, LogCommand};
 use tally::query::StateQueries as _;
 use tally::station::EventKind;
 use tlog::tile::{self, Tile, TileKind};
@@ -22,27 +22,25 @@ use super::world::World;
 /// Interval for polling whether the leader's transparency log is complete. Also the timeout of one `Extend` command.
 const POLL_MS: u64 = 200;
 
-/// Whether the leader's feature level includes the transparency log, and whether that log is complete.
-fn progress(world: &World) -> Option<(bool, bool)> {
-    let view = world.leader_node()?.cluster.view();
-    Some((view.ledger().ok()?.level >= LOG_LEVEL, view.log().ok()?.is_some()))
+/// Whether the leader's transparency log is complete.
+fn is_complete(world: &World) -> Option<bool> {
+    Some(world.leader_node()?.cluster.view().log().ok()?.is_some())
 }
 
-/// Backfills the transparency log with the events from before it was enabled. In a real cluster, the leader's
-/// checkpoint signer does this.
+/// Starts the transparency log, and adds earlier events. In a real cluster, the leader's checkpoint signer does this.
 pub(super) async fn backfill(world: Arc<World>) {
     let item = Item { request: None, command: Command::Log(LogCommand::Extend) };
     loop {
-        if progress(&world) == Some((true, false)) {
+        if is_complete(&world) == Some(false) {
             retry(&world, Principal::System, &item, now_ms() + POLL_MS).await;
         }
         sleep_ms(POLL_MS).await;
     }
 }
 
-/// Waits until the leader's transparency log is enabled and has all earlier events. Gives up at `give_up_ms`.
+/// Waits until the leader's transparency log has all earlier events. Gives up at `give_up_ms`.
 pub(super) async fn completed(world: &World, give_up_ms: u64) {
-    while progress(world) != Some((true, true)) && now_ms() < give_up_ms {
+    while is_complete(world) != Some(true) && now_ms() < give_up_ms {
         sleep_ms(POLL_MS).await;
     }
 }

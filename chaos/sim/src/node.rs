@@ -24,7 +24,7 @@ const RETENTION: LogRetention =
 
 /// The newest feature level that the old release supports. The new release supports up to `LEVEL_NEW`. This is the only
 /// difference between the two simulated releases.
-pub(super) const LEVEL_OLD: u32 = LEVEL_NEW - 1;
+pub(super) const LEVEL_OLD: u32 = tally::LEVEL_FLOOR;
 pub(super) const LEVEL_NEW: u32 = tally::LEVEL_NEWEST;
 
 #[derive(Clone)]
@@ -102,6 +102,7 @@ impl Site {
         let empty = store::engine::Disk::list(&disk, "").map_err(|error| error.to_string())?.is_empty();
         let stores = if empty { create_on(&disk, &identity, options) } else { open_on(&disk, None, options) };
         let (log, machine) = stores.map_err(|error| error.to_string())?;
+        self.disk.forget_vote(&log).map_err(|error| error.to_string())?;
         drop(tokio::spawn(process.within(self.disk.clone().drive(log.clone(), work))));
         let from = PeerIdentity { cluster: CLUSTER, node: NodeId(self.id), edge: false };
         let dial = self.network.dialer(from);

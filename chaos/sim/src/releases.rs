@@ -29,12 +29,6 @@ pub(super) async fn raise_level(world: &World, give_up_ms: u64) -> bool {
         sleep_ms(50).await;
         if let Some(node) = world.leader_node() {
             let raised = asked(&node, |cluster| async move {
-                // The feature level rises one step at a time. Ignore errors in this loop: if a step fails, the last
-                // step fails too.
-                let active = cluster.view().ledger().map_or(LEVEL_OLD, |ledger| ledger.level);
-                for level in active + 1..LEVEL_NEW {
-                    drop(cluster.raise_level(level).await);
-                }
                 cluster.raise_level(LEVEL_NEW).await.is_ok() || is_in_force(&cluster)
             });
             if raised.await == Some(true) {

@@ -140,7 +140,7 @@ async fn play(plan: Plan, bug: Option<InjectedBug>, violations: Violations) -> S
     summary(&world, fault_counts, healed_ms, open)
 }
 
-/// Starts the nodes, forms the cluster and loads the master data.
+/// Starts the nodes, founds the cluster at the old release's level, and loads the master data.
 async fn found(world: &Arc<World>, plan: &Plan) -> Result<(), String> {
     for id in 1..=plan.nodes {
         world.add_site(id);
@@ -151,8 +151,9 @@ async fn found(world: &Arc<World>, plan: &Plan) -> Result<(), String> {
     }
     let first = world.node(1).ok_or("node 1 does not start")?;
     let members = (1..=plan.nodes).map(member).collect();
-    let made =
-        first.call(|cluster| async move { cluster.initialize(members, "Uji".into(), Vec::new()).await });
+    let raises = (2..=LEVEL_OLD).map(|level| Item { request: None, command: Command::RaiseLevel { level } });
+    let made = first
+        .call(|cluster| async move { cluster.initialize(members, "Uji".into(), raises.collect()).await });
     made.await.ok_or("node 1 ended")?.map_err(|error| error.to_string())?;
     for (number, (principal, command)) in country::founding().into_iter().enumerate() {
         let key = u64::MAX - number as u64;

@@ -83,13 +83,7 @@ impl World {
     }
 
     pub(super) fn add_site(&self, id: u64) {
-        let mut disk = DiskState::new(id, Rng::of(self.seed, id + 1_000), self.trace.clone());
-        for (begin, bug) in self.bug.map(|bug| bug.in_store(id)).unwrap_or_default() {
-            disk.inject(begin, &bug);
-        }
-        if self.bug.is_some_and(InjectedBug::lies_about_marks) {
-            disk.inject_lying_marks();
-        }
+        let disk = DiskState::new(id, Rng::of(self.seed, id + 1_000), self.bug, self.trace.clone());
         let (clock, network) = (WallClock::default(), self.network.clone());
         let level_newest = Arc::new(AtomicU32::new(LEVEL_NEW));
         let timers = self.bug.map_or(Timers::LAN, InjectedBug::timers);
