@@ -1,5 +1,5 @@
-//! Checks that this machine can inject disk faults: a full disk, I/O errors and the loss of unflushed writes. The
-//! probes use private tmpfs mounts and loop devices.
+//! Checks that this machine can inject disk faults: I/O errors and the loss of unflushed writes. The probes use
+//! private tmpfs mounts and loop devices.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -11,13 +11,9 @@ use super::probe::{Probe, ProbeResult, Scratch};
 use super::shutdown;
 
 pub(super) const PROBES: &[Probe] = &[
-    Probe { fault: "tmpfs full", purpose: "no space left", run: full },
     Probe { fault: "loop ext4 power loss", purpose: "unflushed writes vanish", run: power_loss },
     Probe { fault: "loop ext4 write error", purpose: "flush answers an error", run: write_error },
     Probe { fault: "LD_PRELOAD shim", purpose: "one system call fails or lies", run: preload },
-    Probe { fault: "FUSE", purpose: "a file system of our own", run: fuse },
-    Probe { fault: "fsfreeze", purpose: "a hanging disk (tool checked, not run)", run: freeze },
-    Probe { fault: "device mapper", purpose: "flaky and delaying block devices", run: device_mapper },
 ];
 
 const BLOCK: usize = 64 * 1024;
@@ -82,15 +78,6 @@ fn fill(path: &Path, blocks: usize, flush: bool) -> Result<Option<io::Error>, St
     Ok(if flush { file.sync_all().err() } else { None })
 }
 
-fn full(scratch: &Scratch) -> ProbeResult {
-    let mount = Mount::new(scratch.folder("full")?, &["-t", "tmpfs", "-o", "size=256k", "tmpfs"])?;
-    match fill(&mount.0.join("file"), 8, false)? {
-        Some(error) if error.kind() == io::ErrorKind::StorageFull => Ok(format!("write refused: {error}")),
-        Some(error) => Err(format!("another error: {error}")),
-        None => Err("512 KiB fit into 256".to_owned()),
-    }
-}
-
 fn power_loss(scratch: &Scratch) -> ProbeResult {
     let image = scratch.path("power.img");
     let target = scratch.folder("power")?;
@@ -140,31 +127,5 @@ fn preload(scratch: &Scratch) -> ProbeResult {
             Ok("fsync of a child answered EIO".to_owned())
         }
         (success, printed) => Err(format!("child succeeded: {success}; {}", printed.trim())),
-    }
-}
-
-fn fuse(_scratch: &Scratch) -> ProbeResult {
-    File::options()
-        .read(true)
-        .write(true)
-        .open("/dev/fuse")
-        .map_err(|error| format!("/dev/fuse: {error}"))?;
-    match run("fusermount3", &["--version"]) {
-        Ok(version) => Ok(version.trim().to_owned()),
-        Err(_) => Ok("device opens; fusermount3 is not installed, so root only".to_owned()),
-    }
-}
-
-fn freeze(_scratch: &Scratch) -> ProbeResult {
-    // Only check that the tool exists. Freezing is risky: a writer on a frozen file system cannot even be killed.
-    run("fsfreeze", &["--version"]).map(|version| version.trim().to_owned())
-}
-
-fn device_mapper(_scratch: &Scratch) -> ProbeResult {
-    let misc = std::fs::read_to_string("/proc/misc").map_err(|error| io_error(&error))?;
-    if misc.contains("device-mapper") {
-        Ok("driver present".to_owned())
-    } else {
-        Err("no driver in this kernel".to_owned())
     }
 }

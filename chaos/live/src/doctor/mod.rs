@@ -1,12 +1,10 @@
 //! Finds out which faults this machine allows, by injecting each one.
 //!
-//! Invariants: a probe touches only its own namespaces, cgroups, mounts and children, all named after this process.
+//! Invariants: a probe touches only its own namespaces, mounts and children, all named after this process.
 //! Every command has a deadline. Guards clean up after a failure too. A missing capability is reported with the reason,
 //! never skipped.
 
-mod clock;
 mod command;
-mod control_group;
 mod disk;
 mod network;
 mod probe;
@@ -25,8 +23,7 @@ pub(crate) use shutdown::without_flush;
 use self::probe::{Probe, Scratch};
 
 /// Every probe, in the order of the report.
-const PROBES: &[&[Probe]] =
-    &[network::PROBES, process::PROBES, control_group::PROBES, clock::PROBES, disk::PROBES, tools::PROBES];
+const PROBES: &[&[Probe]] = &[network::PROBES, process::PROBES, disk::PROBES, tools::PROBES];
 
 /// Runs all probes in sequence. Takes a few seconds.
 ///

@@ -1,17 +1,11 @@
-//! Probes partitions, delay and packet loss between two temporary network namespaces.
+//! Probes partitions between two temporary network namespaces.
 
 use super::command::run;
 use super::probe::{Probe, ProbeResult, Scratch};
 
 pub(super) const PROBES: &[Probe] = &[
     Probe { fault: "network namespaces", purpose: "several hosts on one machine", run: namespaces },
-    Probe { fault: "iptables drop", purpose: "one-way partition", run: iptables },
     Probe { fault: "nft set drop", purpose: "many cuts in one atomic step", run: nft },
-    Probe { fault: "tc tbf", purpose: "little bandwidth", run: token_bucket },
-    Probe { fault: "tc netem", purpose: "delay, jitter, reordering", run: netem },
-    Probe { fault: "tap device", purpose: "delay through a switch in user space", run: tap },
-    Probe { fault: "link down", purpose: "unplugged cable", run: link_down },
-    Probe { fault: "ss -K", purpose: "connections reset from outside", run: reset_sockets },
 ];
 
 const LEFT: &str = "10.213.77.1";
@@ -74,23 +68,8 @@ fn connected(scratch: &Scratch) -> Result<Pair, String> {
     if pair.reachable() { Ok(pair) } else { Err("two joined namespaces do not reach each other".to_owned()) }
 }
 
-/// Checks that the partition is effective; `how` names the method.
-fn cut(pair: &Pair, how: &str) -> ProbeResult {
-    if pair.reachable() {
-        Err(format!("{how}: accepted, but packets still pass"))
-    } else {
-        Ok(format!("{how}: packets stop"))
-    }
-}
-
 fn namespaces(scratch: &Scratch) -> ProbeResult {
     connected(scratch).map(|_pair| "two hosts joined and reached".to_owned())
-}
-
-fn iptables(scratch: &Scratch) -> ProbeResult {
-    let pair = connected(scratch)?;
-    pair.on_left(&["iptables", "-A", "INPUT", "-s", RIGHT, "-j", "DROP"])?;
-    cut(&pair, "INPUT -s ADDRESS -j DROP")
 }
 
 fn nft(scratch: &Scratch) -> ProbeResult {
@@ -105,49 +84,5 @@ fn nft(scratch: &Scratch) -> ProbeResult {
         return Err("an empty set drops everything".to_owned());
     }
     pair.on_left(&["nft", "add", "element", "inet", "chaos", "cut", "{", RIGHT, "}"])?;
-    cut(&pair, "add element to a set")
-}
-
-fn token_bucket(scratch: &Scratch) -> ProbeResult {
-    queue(scratch, &["tbf", "rate", "1mbit", "burst", "8kb", "latency", "300ms"])
-}
-
-fn netem(scratch: &Scratch) -> ProbeResult {
-    queue(scratch, &["netem", "delay", "20ms"])
-}
-
-/// Installs a queueing discipline and reads it back.
-fn queue(scratch: &Scratch, discipline: &[&str]) -> ProbeResult {
-    let pair = connected(scratch)?;
-    let mut arguments = vec!["tc", "qdisc", "add", "dev", "eth0", "root"];
-    arguments.extend(discipline);
-    pair.on_left(&arguments)?;
-    let shown = pair.on_left(&["tc", "qdisc", "show", "dev", "eth0"])?;
-    let kind = discipline.first().copied().unwrap_or_default();
-    if shown.contains(kind) {
-        Ok(format!("{kind} installed"))
-    } else {
-        Err(format!("{kind} does not show: {shown}"))
-    }
-}
-
-fn tap(scratch: &Scratch) -> ProbeResult {
-    let name = format!("{}t", scratch.tag);
-    run("ip", &["tuntap", "add", "dev", &name, "mode", "tap"])?;
-    let shown = run("ip", &["link", "show", &name]);
-    drop(run("ip", &["link", "delete", &name]));
-    shown.map(|_shown| "device made".to_owned())
-}
-
-fn link_down(scratch: &Scratch) -> ProbeResult {
-    let pair = connected(scratch)?;
-    pair.on_left(&["ip", "link", "set", "eth0", "down"])?;
-    cut(&pair, "ip link set down")
-}
-
-fn reset_sockets(scratch: &Scratch) -> ProbeResult {
-    let pair = connected(scratch)?;
-    // `ss -K` kills sockets. It is harmless here, because the namespace has no other sockets. A kernel that cannot kill
-    // sockets refuses the request.
-    pair.on_left(&["ss", "-K", "dst", RIGHT]).map(|_printed| "request accepted".to_owned())
+    if pair.reachable() { Err("packets still pass".to_owned()) } else { Ok("packets stop".to_owned()) }
 }

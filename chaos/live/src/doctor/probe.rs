@@ -1,7 +1,7 @@
 //! The `Probe` type, and the scratch resources that probes share.
 
-use std::io::{self, Write as _};
-use std::path::{Path, PathBuf};
+use std::io;
+use std::path::PathBuf;
 
 /// A scratch directory for probes, and a tag for the names of their resources.
 pub(super) struct Scratch {
@@ -34,13 +34,4 @@ pub(super) struct Probe {
     pub(super) fault: &'static str,
     pub(super) purpose: &'static str,
     pub(super) run: fn(&Scratch) -> ProbeResult,
-}
-
-/// Writes a kernel control file. The error names the file.
-pub(super) fn write_control(path: &Path, text: &str) -> Result<(), String> {
-    std::fs::OpenOptions::new()
-        .write(true)
-        .open(path)
-        .and_then(|mut file| file.write_all(text.as_bytes()))
-        .map_err(|error| format!("{}: {error}", path.display()))
 }

@@ -1,23 +1,22 @@
-//! Checks whether this machine can suspend, kill and isolate a process.
+//! Checks whether this machine can suspend and kill a process.
 
 use std::process::{Child, Command, Stdio};
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
-use super::command::{self, run};
+use super::command;
 use super::probe::{Probe, ProbeResult, Scratch};
 
 pub(super) const PROBES: &[Probe] = &[
     Probe { fault: "SIGSTOP", purpose: "a node that hangs with its sockets open", run: stop },
     Probe { fault: "SIGKILL", purpose: "a node that dies between two instructions", run: kill },
-    Probe { fault: "unprivileged namespaces", purpose: "network faults without root", run: unprivileged },
 ];
 
 /// A sleeping child process, killed on drop.
-pub(super) struct Sleeper(Child);
+struct Sleeper(Child);
 
 impl Sleeper {
-    pub(super) fn new() -> Result<Self, String> {
+    fn new() -> Result<Self, String> {
         Command::new("sleep")
             .arg("60")
             .stdin(Stdio::null())
@@ -27,12 +26,12 @@ impl Sleeper {
             .map_err(|error| format!("sleep: {error}"))
     }
 
-    pub(super) fn pid(&self) -> Pid {
+    fn pid(&self) -> Pid {
         Pid::from_child(&self.0)
     }
 
     /// The state letter of the process: `S` sleeping, `T` stopped.
-    pub(super) fn state(&self) -> Result<char, String> {
+    fn state(&self) -> Result<char, String> {
         let path = format!("/proc/{}/stat", self.0.id());
         let stat = std::fs::read_to_string(&path).map_err(|error| format!("{path}: {error}"))?;
         stat.rsplit(") ").next().and_then(|rest| rest.chars().next()).ok_or_else(|| format!("{path}: {stat}"))
@@ -64,8 +63,4 @@ fn kill(_scratch: &Scratch) -> ProbeResult {
     } else {
         Err("child lives on".to_owned())
     }
-}
-
-fn unprivileged(_scratch: &Scratch) -> ProbeResult {
-    run("unshare", &["-U", "-r", "-n", "true"]).map(|_printed| "user and network namespace made".to_owned())
 }
