@@ -57,11 +57,9 @@ fn values<V: ValueEnum>() -> Vec<Entry> {
 
 impl Catalogue {
     pub fn collect() -> Self {
-        let scenario =
-            |scenario: &Scenario| Entry { name: scenario.name(), what: scenario.description().to_owned() };
         let checker = |(name, what): (&str, &str)| Entry { name: name.to_owned(), what: what.to_owned() };
         Self {
-            scenarios: Scenario::value_variants().iter().map(scenario).collect(),
+            scenarios: values::<Scenario>(),
             live_faults: Scenario::faults().into_iter().map(str::to_owned).collect(),
             crash_faults: values::<chaos_live::Fault>(),
             sim_faults: chaos_sim::nemesis::kinds().into_iter().map(str::to_owned).collect(),

@@ -5,3 +5,12 @@
 
 pub mod catalogue;
 pub mod soak;
+
+/// Exit code: a guarantee was violated.
+pub const BROKEN: u8 = 1;
+/// Exit code: a usage error, or the run did too little to prove anything.
+pub const TOO_LITTLE: u8 = 2;
+/// Exit code: the harness failed.
+pub const HARNESS: u8 = 3;
+/// Exit code: no guarantee was violated, but this machine could not run a part.
+pub const SKIPPED: u8 = 4;

@@ -1,25 +1,13 @@
 //! `rakit-chaos`: parses the command line and prints results. Everything else is in libraries.
-//!
-//! Exit codes:
-//! - 0: no guarantee was violated.
-//! - 1: a guarantee was violated.
-//! - 2: usage error, or the run did too little to prove anything.
-//! - 3: the harness failed.
-//! - 4: no guarantee was violated, but this machine could not run some faults or the comparison with etcd.
 
-mod output;
-mod verbs;
-
-use std::io::Write as _;
 use std::process::ExitCode;
 
+use chaos::{BROKEN, HARNESS, SKIPPED, TOO_LITTLE, soak};
 use chaos_live::{
-    backup, bad_entry, crash, distance, drill, flood, gaps, log, members, scenario, sms, snapshot,
+    RunError, backup, bad_entry, crash, distance, drill, flood, gaps, log, members, on_one_thread, print,
+    say, scenario, sms, snapshot,
 };
 use clap::{Parser, Subcommand};
-
-use output::{print, print_stderr};
-use verbs::{code_of, play};
 
 /// Fault injection for Rakit.
 #[derive(Parser)]
@@ -67,7 +55,7 @@ enum Verb {
         json: bool,
     },
     /// Repeat all live scenarios and simulated seeds until stopped.
-    Soak(chaos::soak::Plan),
+    Soak(soak::Plan),
     /// Measure how long writes stall after a leadership transfer or a leader kill.
     Gaps(gaps::Plan),
     /// Flood each listener with anonymous clients; submitting a form may take at most three times as long as without
@@ -76,57 +64,42 @@ enum Verb {
 }
 
 fn main() -> ExitCode {
-    match Arguments::parse().verb {
+    let result = match Arguments::parse().verb {
         Verb::Doctor { json } => doctor(json),
-        Verb::Crash(plan) => verbs::crash(&plan),
-        Verb::Snapshot(plan) => code_of(&play(&plan, &plan.common, snapshot::run)),
-        Verb::Backup(plan) => code_of(&play(&plan, &plan.common, backup::run)),
-        Verb::BadEntry(plan) => {
-            code_of(&plan.common.rakit().and_then(|rakit| bad_entry::run(&plan, rakit, &mut print_stderr)))
-        }
-        Verb::Drill(plan) => {
-            code_of(&plan.common.rakit().and_then(|rakit| drill::run(&plan, rakit, &mut print_stderr)))
-        }
-        Verb::Distance(plan) => {
-            code_of(&plan.common.rakit().and_then(|rakit| distance::run(&plan, rakit, &mut print_stderr)))
-        }
-        Verb::Log(plan) => code_of(&play(&plan, &plan.common, log::run)),
-        Verb::Sms(plan) => code_of(&play(&plan, &plan.common, sms::run)),
-        Verb::Members(plan) => code_of(&play(&plan, &plan.common, members::run)),
-        Verb::Sim(arguments) => {
-            ExitCode::from(chaos_sim::command::execute(&arguments, &mut print, &mut print_stderr))
-        }
-        Verb::Live(plan) => verbs::live(&plan),
         Verb::List { json } => list(json),
-        Verb::Soak(plan) => verbs::soak(&plan),
-        Verb::Flood(plan) => {
-            code_of(&plan.common.rakit().and_then(|rakit| flood::run(&plan, rakit, &mut print_stderr)))
-        }
-        Verb::Gaps(plan) => verbs::gaps(&plan),
-    }
+        Verb::Crash(plan) => on_one_thread(crash::run(&plan)),
+        Verb::Snapshot(plan) => on_one_thread(snapshot::run(&plan)),
+        Verb::Backup(plan) => on_one_thread(backup::run(&plan)),
+        Verb::BadEntry(plan) => on_one_thread(bad_entry::run(&plan)),
+        Verb::Drill(plan) => on_one_thread(drill::run(&plan)),
+        Verb::Distance(plan) => on_one_thread(distance::run(&plan)),
+        Verb::Log(plan) => on_one_thread(log::run(&plan)),
+        Verb::Sms(plan) => on_one_thread(sms::run(&plan)),
+        Verb::Members(plan) => on_one_thread(members::run(&plan)),
+        Verb::Live(plan) => on_one_thread(scenario::run(&plan)),
+        Verb::Flood(plan) => on_one_thread(flood::run(&plan)),
+        Verb::Gaps(plan) => on_one_thread(gaps::run(&plan)),
+        Verb::Sim(arguments) => return chaos_sim::command::execute(&arguments, &mut print, &mut say).into(),
+        Verb::Soak(plan) => return soak::run(&plan).into(),
+    };
+    let Err(error) = result else { return ExitCode::SUCCESS };
+    say(&error.to_string());
+    ExitCode::from(match error {
+        RunError::Violation(_) => BROKEN,
+        RunError::TooLittle(_) => TOO_LITTLE,
+        RunError::Harness(_) => HARNESS,
+        RunError::Skipped(_) => SKIPPED,
+    })
 }
 
-fn list(json: bool) -> ExitCode {
+fn list(json: bool) -> Result<(), RunError> {
     let catalogue = chaos::catalogue::Catalogue::collect();
     let text = if json { serde_json::to_string_pretty(&catalogue) } else { Ok(catalogue.to_text()) };
-    exit_code(text.map(|text| print(&text)))
+    text.map(|text| print(&text)).map_err(|error| RunError::Harness(error.to_string()))
 }
 
-fn doctor(json: bool) -> ExitCode {
-    let printed = chaos_live::doctor::examine().and_then(|report| {
-        let text = if json { report.to_json() } else { report.to_table() };
-        std::io::stdout().lock().write_all(text.as_bytes())
-    });
-    exit_code(printed)
-}
-
-/// The exit code of a subcommand that only prints.
-fn exit_code(printed: Result<(), impl std::fmt::Display>) -> ExitCode {
-    match printed {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            print_stderr(&format!("rakit-chaos: {error}"));
-            ExitCode::FAILURE
-        }
-    }
+fn doctor(json: bool) -> Result<(), RunError> {
+    let report = chaos_live::doctor::examine().map_err(|error| RunError::Harness(error.to_string()))?;
+    print(if json { report.to_json() } else { report.to_table() }.trim_end());
+    Ok(())
 }

@@ -10,9 +10,11 @@ use std::time::Instant;
 
 use chaos_live::report::percent_available;
 use chaos_live::scenario::{Scenario, three_or_five};
-use chaos_live::{CommonArguments, percentile};
+use chaos_live::{CommonArguments, percentile, print};
 use clap::ValueEnum as _;
 use serde_json::Value;
+
+use crate::{BROKEN, HARNESS, SKIPPED, TOO_LITTLE};
 
 /// The arguments of `soak`.
 #[derive(clap::Args, Clone, Debug)]
@@ -52,9 +54,9 @@ pub struct Plan {
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Total {
+struct Total {
     runs: u64,
-    by_code: BTreeMap<i32, u64>,
+    by_code: BTreeMap<u8, u64>,
     took_us: u64,
     missing_us: u64,
     operations: u64,
@@ -75,7 +77,7 @@ fn list<'v>(value: &'v Value, key: &str) -> impl Iterator<Item = &'v Value> {
 
 impl Total {
     /// Adds a live run's exit code and summary.
-    fn add(&mut self, code: i32, summary: &Value) {
+    fn add(&mut self, code: u8, summary: &Value) {
         self.runs += 1;
         *self.by_code.entry(code).or_default() += 1;
         self.took_us += number(summary, "took_us");
@@ -100,12 +102,12 @@ impl Total {
     }
 
     /// The share of time in which writes were answered, in percent with three decimals. Gaps up to 100 ms are ignored.
-    pub fn availability_percent(&self) -> String {
+    fn availability_percent(&self) -> String {
         percent_available(self.took_us, self.missing_us)
     }
 
     /// Formats the totals for a terminal.
-    pub fn to_text(&self) -> String {
+    fn to_text(&self) -> String {
         let codes: Vec<String> =
             self.by_code.iter().map(|(code, runs)| format!("{runs} with code {code}")).collect();
         let minutes = self.took_us / 60_000_000;
@@ -131,9 +133,9 @@ impl Total {
     }
 }
 
-/// Repeats runs until the time limit, the run limit or the first violation. After each run, passes its result and the
-/// statistics so far to `say`. Returns the final statistics and the exit code.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Total, i32) {
+/// Repeats runs until the time limit, the run limit or the first violation. After each run, prints its result and the
+/// statistics so far. Returns the exit code.
+pub fn run(plan: &Plan) -> u8 {
     let (mut total, began) = (Total::default(), Instant::now());
     let scenarios =
         if plan.scenario.is_empty() { Scenario::value_variants() } else { plan.scenario.as_slice() };
@@ -147,38 +149,35 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Total, i32) {
             break;
         }
         let (code, summary) = live(plan, seed, **nodes, **scenario).unwrap_or_else(|error| {
-            say(&format!("no run: {error}"));
+            print(&format!("no run: {error}"));
             (HARNESS, Value::Null)
         });
         total.add(code, &summary);
         let what = format!("{} with {nodes} nodes, seed {seed}", scenario.name());
         let word = if code == 0 || code == SKIPPED { "kept" } else { "NOT KEPT" };
-        say(&format!("{what}: {word}, code {code}\n{}", total.to_text()));
-        let simulated = sim(plan, seed, say).unwrap_or_else(|error| {
-            say(&format!("no simulation: {error}"));
+        print(&format!("{what}: {word}, code {code}\n{}", total.to_text()));
+        let simulated = sim(plan, seed).unwrap_or_else(|error| {
+            print(&format!("no simulation: {error}"));
             HARNESS
         });
         worst = most_severe(worst, most_severe(code, simulated));
         if worst == BROKEN {
             let repeat = summary.get("repeat").and_then(Value::as_str).unwrap_or_default();
-            say(&format!("repeat: {repeat}"));
+            print(&format!("repeat: {repeat}"));
             break;
         }
     }
-    (total, worst)
+    print(&total.to_text());
+    worst
 }
 
-const BROKEN: i32 = 1;
-const HARNESS: i32 = 3;
-const SKIPPED: i32 = 4;
-
-/// Returns the more severe of two exit codes. The order, most severe first: `BROKEN`, `HARNESS`, inconclusive (2),
+/// Returns the more severe of two exit codes. The order, most severe first: `BROKEN`, `HARNESS`, `TOO_LITTLE`,
 /// `SKIPPED`, success (0).
-fn most_severe(one: i32, other: i32) -> i32 {
-    let severity = |code: i32| match code {
+fn most_severe(one: u8, other: u8) -> u8 {
+    let severity = |code: u8| match code {
         0 => 0,
         SKIPPED => 1,
-        2 => 2,
+        TOO_LITTLE => 2,
         BROKEN => 4,
         _ => 3,
     };
@@ -186,15 +185,15 @@ fn most_severe(one: i32, other: i32) -> i32 {
 }
 
 /// Runs this program as a child process.
-fn again(arguments: impl IntoIterator<Item = String>) -> Result<(i32, Vec<u8>), String> {
+fn again(arguments: impl IntoIterator<Item = String>) -> Result<(u8, Vec<u8>), String> {
     let program = std::env::current_exe().map_err(|error| error.to_string())?;
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::null()).stderr(Stdio::inherit());
     let output = command.output().map_err(|error| error.to_string())?;
-    Ok((output.status.code().unwrap_or(-1), output.stdout))
+    Ok((output.status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(HARNESS), output.stdout))
 }
 
-fn live(plan: &Plan, seed: u64, nodes: usize, scenario: Scenario) -> Result<(i32, Value), String> {
+fn live(plan: &Plan, seed: u64, nodes: usize, scenario: Scenario) -> Result<(u8, Value), String> {
     let args = ["live", &scenario.name(), "--json", "--nodes", &nodes.to_string()].map(str::to_owned);
     let length = ["--seconds".to_owned(), plan.seconds.to_string(), "--seed".to_owned(), seed.to_string()];
     let mut arguments: Vec<String> = args.into_iter().chain(length).collect();
@@ -210,14 +209,14 @@ fn live(plan: &Plan, seed: u64, nodes: usize, scenario: Scenario) -> Result<(i32
     summary.map(|summary| (code, summary)).map_err(|error| format!("exit code {code}, {error}"))
 }
 
-fn sim(plan: &Plan, seed: u64, say: &mut dyn FnMut(&str)) -> Result<i32, String> {
+fn sim(plan: &Plan, seed: u64) -> Result<u8, String> {
     if plan.simulated == 0 {
         return Ok(0);
     }
     let first = seed.saturating_mul(plan.simulated);
     let args = ["sim", "--seed", &first.to_string(), "--sweep", &plan.simulated.to_string()];
     let (code, stdout) = again(args.map(str::to_owned))?;
-    say(&String::from_utf8_lossy(&stdout));
+    print(&String::from_utf8_lossy(&stdout));
     Ok(code)
 }
 

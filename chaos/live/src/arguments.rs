@@ -26,7 +26,7 @@ impl CommonArguments {
     }
 
     /// The program under test: the given path, or `rakit` in this program's directory.
-    pub fn rakit(&self) -> Result<PathBuf, RunError> {
+    pub(super) fn rakit(&self) -> Result<PathBuf, RunError> {
         let sibling = || Some(std::env::current_exe().ok()?.parent()?.join("rakit"));
         let rakit = self.rakit.clone().or_else(sibling);
         rakit.ok_or_else(|| RunError::Harness("where is rakit? name it with --rakit".to_owned()))

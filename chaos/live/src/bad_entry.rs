@@ -15,9 +15,7 @@ use crate::fleet::{Blueprint, NAME, sign_in};
 use crate::runner::{self, Load, Stage};
 use crate::transport::HttpClient;
 use crate::window::progress;
-use crate::{
-    CommonArguments, RunError, checks, country, harness, on_one_thread, operator, require, violation,
-};
+use crate::{CommonArguments, RunError, checks, country, harness, operator, require, say, violation};
 
 /// Only a move of the station with the long history needs more memory than this.
 const LIMIT: [&str; 2] = ["--entry-memory-mib", "2"];
@@ -38,13 +36,9 @@ pub struct Plan {
     pub common: CommonArguments,
 }
 
-/// Runs the plan and reports each step to `say`.
-///
-/// # Errors
-/// Returns the first violation that a check finds, or a failure of the test harness.
-pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
-    let blueprint = Blueprint::new(rakit, &plan.common);
-    on_one_thread(runner::run(&blueprint, say, async |stage| play(stage, plan).await))
+/// Runs the plan.
+pub async fn run(plan: &Plan) -> Result<(), RunError> {
+    runner::run(&Blueprint::new(&plan.common)?, async |stage| play(stage, plan).await).await
 }
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), RunError> {
@@ -148,6 +142,6 @@ async fn check(stage: &mut Stage<'_>, plan: &Value, station: &str) -> Result<(),
     require(epochs["epochs"][0]["skipped"] == json!([index]), || {
         format!("the epoch lacks {index}: {epochs}")
     })?;
-    (stage.say)(&format!("entry {index} was named and skipped; all {kept} acknowledged writes are kept"));
+    say(&format!("entry {index} was named and skipped; all {kept} acknowledged writes are kept"));
     checks::outcome(stage.record)
 }

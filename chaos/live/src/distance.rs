@@ -2,7 +2,6 @@
 //!
 //! Invariant: the nodes run with default settings. Their links have delay, jitter and loss as `kit::links` models them.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::value_parser;
@@ -12,7 +11,7 @@ use tokio::time::sleep;
 use super::fleet::{Blueprint, Fleet};
 use super::runner::{self, Load, Stage};
 use super::window::{Window, progress};
-use super::{CommonArguments, RunError, harness, on_one_thread, violation};
+use super::{CommonArguments, RunError, harness, say, violation};
 
 /// Time for the timers to adapt after the links have become long. Elections in this time are only reported.
 const SETTLE: Duration = Duration::from_secs(10);
@@ -36,19 +35,16 @@ pub struct Plan {
     pub common: CommonArguments,
 }
 
-/// Runs every distance, even after an election, and reports each to `say`.
-///
-/// # Errors
-/// An election, another violation of a guarantee, or a harness failure.
-pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
-    let blueprint = Blueprint { links: true, ..Blueprint::new(rakit, &plan.common) };
+/// Runs every distance, even after an election.
+pub async fn run(plan: &Plan) -> Result<(), RunError> {
+    let blueprint = Blueprint { links: true, ..Blueprint::new(&plan.common)? };
     say(
         "loss is modelled by a proxy: it delays data as TCP's retransmission would, and keeps the congestion window",
     );
     let mut result = Ok(());
     for &round_trip_ms in &plan.round_trip_ms {
-        let scenario = async |stage: &mut Stage<'_>| play(stage, plan, round_trip_ms).await;
-        result = result.and(on_one_thread(runner::run(&blueprint, say, scenario)));
+        result =
+            result.and(runner::run(&blueprint, async |stage| play(stage, plan, round_trip_ms).await).await);
     }
     result
 }
@@ -73,7 +69,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, round_trip_ms: u64) -> Result<
     let before = term(&stage.fleet).await?;
     let writes = stage.under_load(Load::Steady, 0, script).await?;
     let loaded = term(&stage.fleet).await?.abs_diff(before);
-    (stage.say)(&format!(
+    say(&format!(
         "{round_trip_ms} ms, {} % loss, {} s each: {idle} elections idle, {loaded} loaded, {settling} while the timers \
          adapted; {} writes, median {} ms, 99 % {} ms, longest gap {} ms",
         plan.loss_percent,

@@ -7,7 +7,6 @@
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,7 +18,7 @@ use super::fleet::{Blueprint, NODES};
 use super::officers::{self, OFFICERS, OWN};
 use super::runner::{self, Stage};
 use super::window::{Window, WriteFigures};
-use super::{CommonArguments, RunError, harness, on_one_thread, violation};
+use super::{CommonArguments, RunError, harness, say, violation};
 
 /// Interval between two forms, across all officers.
 const PACE: Duration = Duration::from_millis(20);
@@ -44,14 +43,10 @@ pub struct Plan {
     pub common: CommonArguments,
 }
 
-/// Floods each listener, and reports each flood and quiet period to `say`.
-///
-/// # Errors
-/// The first violation of a guarantee, or a harness failure.
-pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
+/// Floods each listener in turn.
+pub async fn run(plan: &Plan) -> Result<(), RunError> {
     let probe = Arc::new(tempfile::tempfile_in(plan.common.parent_dir()).map_err(harness)?);
-    let scenario = async |stage: &mut Stage<'_>| play(stage, plan.seconds, &probe).await;
-    on_one_thread(runner::run(&Blueprint::new(rakit, &plan.common), say, scenario))
+    runner::run(&Blueprint::new(&plan.common)?, async |stage| play(stage, plan.seconds, &probe).await).await
 }
 
 async fn play(stage: &mut Stage<'_>, seconds: u64, probe: &Arc<File>) -> Result<(), RunError> {
@@ -64,7 +59,7 @@ async fn play(stage: &mut Stage<'_>, seconds: u64, probe: &Arc<File>) -> Result<
         flooded
             .push((listener, steady_period(stage, &format!("{listener:?} flooded"), seconds, probe).await?));
         let rate = flood.requests() / began.elapsed().as_secs().max(1);
-        (stage.say)(&format!("    by {rate} requests a second"));
+        say(&format!("    by {rate} requests a second"));
         if rate < REQUESTS_PER_S_MIN {
             return Err(RunError::TooLittle(format!("{listener:?} got {rate} requests a second")));
         }
@@ -107,7 +102,7 @@ async fn steady_period(
         if longest <= STALL {
             return Ok(figures);
         }
-        (stage.say)(&format!("    repeated: a flush outside the nodes took {longest:.0?}"));
+        say(&format!("    repeated: a flush outside the nodes took {longest:.0?}"));
     }
     period(stage, name, seconds).await
 }
@@ -132,6 +127,6 @@ async fn period(stage: &mut Stage<'_>, name: &str, seconds: u64) -> Result<Write
     });
     try_join_all(writers).await?;
     let figures @ WriteFigures { writes, median, percentile_99, .. } = window.close();
-    (stage.say)(&format!("{name}: {writes} forms, median {median:.1?}, 99 % {percentile_99:.1?}"));
+    say(&format!("{name}: {writes} forms, median {median:.1?}, 99 % {percentile_99:.1?}"));
     Ok(figures)
 }

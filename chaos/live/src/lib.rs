@@ -43,6 +43,8 @@ mod transport;
 mod visitor;
 mod window;
 
+use std::io::Write as _;
+
 pub use arguments::CommonArguments;
 pub use bugs::InjectedBug;
 pub use nemesis::Fault;
@@ -55,6 +57,8 @@ pub enum RunError {
     Harness(String),
     /// The run had too few events to prove anything.
     TooLittle(String),
+    /// No guarantee was violated, but this machine could not run a part.
+    Skipped(String),
 }
 
 impl std::fmt::Display for RunError {
@@ -63,8 +67,19 @@ impl std::fmt::Display for RunError {
             Self::Violation(what) => write!(formatter, "VIOLATION: {what}"),
             Self::Harness(what) => write!(formatter, "the harness failed: {what}"),
             Self::TooLittle(what) => write!(formatter, "too little happened: {what}"),
+            Self::Skipped(what) => write!(formatter, "SKIPPED {what}"),
         }
     }
+}
+
+/// Prints a line of progress to standard error, ignoring a closed stream.
+pub fn say(text: &str) {
+    drop(writeln!(std::io::stderr(), "{text}"));
+}
+
+/// Prints a line of results to standard output, ignoring a closed stream.
+pub fn print(text: &str) {
+    drop(writeln!(std::io::stdout(), "{text}"));
 }
 
 /// A value's name on the command line.
@@ -74,12 +89,14 @@ fn name_of(value: &impl clap::ValueEnum) -> String {
 
 /// Runs a scenario on one thread, because a node's process is killed when the thread that started it exits. A panic
 /// in another task is a harness failure, unless the run found a violation.
-fn on_one_thread(played: impl Future<Output = Result<(), RunError>>) -> Result<(), RunError> {
+pub fn on_one_thread(played: impl Future<Output = Result<(), RunError>>) -> Result<(), RunError> {
     panics::record();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(harness)?;
     let result = runtime.block_on(played);
     match (result, panics::first()) {
-        (Ok(()) | Err(RunError::TooLittle(_)), Some(panic)) => Err(harness(format!("a task {panic}"))),
+        (Ok(()) | Err(RunError::TooLittle(_) | RunError::Skipped(_)), Some(panic)) => {
+            Err(harness(format!("a task {panic}")))
+        }
         (result, _) => result,
     }
 }

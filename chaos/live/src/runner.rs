@@ -13,7 +13,7 @@ use super::fleet::{Blueprint, Fleet};
 use super::officers::{self, OFFICERS, OWN};
 use super::record::Record;
 use super::transport::{HttpClient, PATIENCE};
-use super::{RunError, checks, harness, log_checks, log_files, on_one_thread};
+use super::{RunError, checks, harness, log_checks, log_files, say};
 
 /// Each officer's pause after a form under `Load::Paced`. Together, the officers send about 75 forms a second.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -46,15 +46,12 @@ pub(super) struct Stage<'r> {
     pub(super) record: &'r Record,
     /// Why this machine cannot simulate power loss. Set only if the blueprint asked for disks that can lose power.
     pub(super) skipped: Option<String>,
-    /// Prints a line of progress.
-    pub(super) say: &'r mut dyn FnMut(&str),
     guests: usize,
 }
 
 /// Builds a cluster, runs the scenario on it, and stops it.
 pub(super) async fn run(
     blueprint: &Blueprint,
-    say: &mut dyn FnMut(&str),
     scenario: impl AsyncFnOnce(&mut Stage<'_>) -> Result<(), RunError>,
 ) -> Result<(), RunError> {
     let (fleet, officers, skipped) = Fleet::build(blueprint).await?;
@@ -62,23 +59,13 @@ pub(super) async fn run(
         say(&format!("SKIPPED power losses and full disks: {why}"));
     }
     let record = Record::new();
-    let mut stage = Stage { fleet, officers, record: &record, skipped, say, guests: blueprint.guests };
-    let result = scenario(&mut stage).await;
+    let mut stage = Stage { fleet, officers, record: &record, skipped, guests: blueprint.guests };
+    let result = Box::pin(scenario(&mut stage)).await;
     if result.is_err() {
-        (stage.say)(&format!("the nodes' logs are kept in {}", stage.fleet.keep().display()));
+        say(&format!("the nodes' logs are kept in {}", stage.fleet.keep().display()));
     }
-    result
-}
-
-/// Calls [`run`] on a new async runtime. Returns the scenario's report even if the scenario fails.
-pub(super) fn run_with_report<R: Default>(
-    blueprint: &Blueprint,
-    say: &mut dyn FnMut(&str),
-    scenario: impl AsyncFnOnce(&mut Stage<'_>, &mut R) -> Result<(), RunError>,
-) -> (R, Result<(), RunError>) {
-    let mut report = R::default();
-    let result = on_one_thread(run(blueprint, say, async |stage| scenario(stage, &mut report).await));
-    (report, result)
+    result?;
+    stage.skipped.map_or(Ok(()), |why| Err(RunError::Skipped(format!("power losses and full disks: {why}"))))
 }
 
 impl Stage<'_> {

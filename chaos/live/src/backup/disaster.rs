@@ -6,12 +6,11 @@
 use serde_json::Value;
 
 use super::epoch::check;
-use super::report::Report;
 use crate::fleet::{Fleet, NAME};
 use crate::operator;
 use crate::record::Record;
 use crate::window::progress;
-use crate::{RunError, harness, violation};
+use crate::{RunError, harness, print, violation};
 
 /// Kills a follower, waits for more writes, then destroys all other members. Returns the follower's position.
 pub(crate) async fn inject(fleet: &mut Fleet, record: &Record, writes: u64) -> Result<usize, RunError> {
@@ -27,21 +26,16 @@ pub(crate) async fn inject(fleet: &mut Fleet, record: &Record, writes: u64) -> R
 
 /// Runs `rakit recover plan` and `apply` on the surviving node. The plan announces which writes will be lost. Checks
 /// that those writes, and no others, are gone.
-pub(super) async fn recover(
-    fleet: &mut Fleet,
-    survivor: usize,
-    record: &Record,
-    report: &mut Report,
-    say: &mut dyn FnMut(&str),
-) -> Result<(), RunError> {
+pub(super) async fn recover(fleet: &mut Fleet, survivor: usize, record: &Record) -> Result<(), RunError> {
     let (kept, _) = plan_and_apply(fleet, survivor).await?;
-    report.kept_through = kept;
-    report.kept = check(fleet, record, kept).await?;
-    report.lost = report.acknowledged - report.kept;
-    if report.lost == 0 {
+    let writes = check(fleet, record, kept).await?;
+    let lost = record.writes() - writes;
+    if lost == 0 {
         return Err(RunError::TooLittle("nothing was lost".to_owned()));
     }
-    say(&format!("announced: receipts above index {kept} are lost; lost: exactly these {}", report.lost));
+    print(&format!(
+        "two of three destroyed: {writes} writes kept through {kept}; {lost} lost, all of them announced"
+    ));
     Ok(())
 }
 

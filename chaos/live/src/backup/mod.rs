@@ -6,18 +6,14 @@
 
 pub(super) mod disaster;
 mod epoch;
-mod report;
 mod restored;
 mod stored;
 mod total_loss;
 
-use std::path::PathBuf;
-
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
 use super::window::progress;
-use super::{CommonArguments, RunError, checks, log_checks, on_one_thread};
-pub use report::Report;
+use super::{CommonArguments, RunError, checks, log_checks};
 
 /// The arguments of `backup`.
 #[derive(clap::Args, Clone, Debug)]
@@ -38,35 +34,23 @@ pub struct Plan {
     pub common: CommonArguments,
 }
 
-/// Runs the plan and reports each step to `say`.
-///
-/// # Errors
-/// Returns the first violation that a check finds, or a failure of the test harness.
-pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
-    let blueprint = Blueprint::new(rakit, &plan.common);
-    let (mut report, result) =
-        runner::run_with_report(&blueprint, say, async |stage, report| play(stage, plan, report).await);
-    let second = runner::run(&blueprint, say, async |stage| total_loss::play(stage, plan, &mut report).await);
-    let result = result.and_then(|()| on_one_thread(second));
-    (report, result)
+/// Runs the plan.
+pub async fn run(plan: &Plan) -> Result<(), RunError> {
+    let blueprint = Blueprint::new(&plan.common)?;
+    runner::run(&blueprint, async |stage| play(stage, plan).await).await?;
+    runner::run(&blueprint, async |stage| total_loss::play(stage, plan).await).await
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {
+async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), RunError> {
     let disasters = stage.under_load(Load::Abandoned, 0, async |stage| {
         progress(stage.record, plan.writes).await?;
         log_checks::signed(&stage.fleet, stage.record).await?;
-        let backup = restored::take(&stage.fleet, report).await?;
-        (stage.say)(&format!("a backup was taken at index {} while officers wrote", backup.index));
+        let backup = restored::take(&stage.fleet).await?;
         progress(stage.record, plan.writes).await?;
         Ok((backup, disaster::inject(&mut stage.fleet, stage.record, plan.writes).await?))
     });
     let (backup, survivor) = disasters.await?;
-    report.acknowledged = stage.record.writes();
-    (stage.say)(&format!(
-        "two of three nodes are destroyed; {} writes were acknowledged",
-        report.acknowledged
-    ));
-    disaster::recover(&mut stage.fleet, survivor, stage.record, report, stage.say).await?;
-    restored::restore(&stage.fleet, &backup, stage.record, report, stage.say).await?;
+    disaster::recover(&mut stage.fleet, survivor, stage.record).await?;
+    restored::restore(&stage.fleet, &backup, stage.record).await?;
     checks::outcome(stage.record)
 }

@@ -9,11 +9,10 @@ use std::path::PathBuf;
 use serde_json::Value;
 
 use super::epoch::check;
-use super::report::Report;
 use crate::fleet::Fleet;
 use crate::operator;
 use crate::record::Record;
-use crate::{RunError, harness, violation};
+use crate::{RunError, harness, print, violation};
 
 /// A backup that was taken and verified.
 pub(super) struct BackupCopy {
@@ -37,15 +36,16 @@ async fn backed_up(fleet: &Fleet, name: &str) -> Result<(PathBuf, Value), RunErr
 }
 
 /// Takes a backup while officers write, and verifies it.
-pub(super) async fn take(fleet: &Fleet, report: &mut Report) -> Result<BackupCopy, RunError> {
+pub(super) async fn take(fleet: &Fleet) -> Result<BackupCopy, RunError> {
     let (dir, verified) = backed_up(fleet, "backups").await?;
     let index = verified.get("index").and_then(Value::as_u64);
     let index = index.ok_or_else(|| harness(format!("no index in {verified}")))?;
     let hash = text(&verified, "state_hash")?;
+    let mut hashes = 0;
     // A node keeps state hashes for only some indexes, so skip any node that returns no hash for this one.
     for node in fleet.operators() {
         if let Ok(answer) = node.state_hash(Some(index)).await {
-            report.hashes += 1;
+            hashes += 1;
             if answer.value.hash != hash {
                 let value = answer.value.hash;
                 return Err(violation(format!(
@@ -54,18 +54,12 @@ pub(super) async fn take(fleet: &Fleet, report: &mut Report) -> Result<BackupCop
             }
         }
     }
-    report.backup_index = index;
+    print(&format!("backup at index {index}: {hashes} nodes remember that index, with its hash"));
     Ok(BackupCopy { dir, index, content_hash: text(&verified, "content_hash")? })
 }
 
 /// Restores the backup as a new cluster, which must have exactly the acknowledged writes up to the backup's index.
-pub(super) async fn restore(
-    fleet: &Fleet,
-    backup: &BackupCopy,
-    record: &Record,
-    report: &mut Report,
-    say: &mut dyn FnMut(&str),
-) -> Result<(), RunError> {
+pub(super) async fn restore(fleet: &Fleet, backup: &BackupCopy, record: &Record) -> Result<(), RunError> {
     let target = fleet.folder().join("restored");
     let (from, to) = (backup.dir.display().to_string(), target.display().to_string());
     let port = fleet.second_cluster_port().to_string();
@@ -80,10 +74,10 @@ pub(super) async fn restore(
     if text(&again, "content_hash")? != backup.content_hash {
         return Err(violation(format!("the restored cluster differs from the backup: {again}")));
     }
-    report.restored = check(&restored, record, backup.index).await?;
-    say(&format!(
-        "the restored cluster has the {} writes up to index {} and no others",
-        report.restored, backup.index
+    let writes = check(&restored, record, backup.index).await?;
+    print(&format!(
+        "the restored cluster has the {writes} writes up to index {} and no others",
+        backup.index
     ));
     Ok(())
 }

@@ -7,7 +7,7 @@ use kit::form::ROLL;
 use uuid::Uuid;
 
 use crate::runner::Stage;
-use crate::{RunError, batches, country, harness};
+use crate::{RunError, batches, country, harness, say};
 
 /// As in Indonesia, on average.
 const VILLAGE_STATIONS: u64 = 10;
@@ -74,7 +74,7 @@ pub(super) async fn fill(stage: &mut Stage<'_>, forms: u64) -> Result<(), RunErr
         });
         sent.buffer_unordered(BATCHES_IN_FLIGHT).try_collect::<()>().await?;
         if first > 0 && first.is_multiple_of(10 * DISTRICT_STATIONS) {
-            (stage.say)(&format!("{first} of {forms} forms are stored"));
+            say(&format!("{first} of {forms} forms are stored"));
         }
     }
     Ok(())

@@ -12,13 +12,12 @@ use tokio::process::Child;
 use tokio::time::{Instant, MissedTickBehavior, interval_at};
 use uuid::Uuid;
 
-use super::report::{Report, TotalLoss};
 use super::{Plan, stored};
 use crate::fleet::{Fleet, NODES};
 use crate::operator::COMMAND_MAX;
 use crate::runner::Stage;
 use crate::transport::PATIENCE;
-use crate::{RunError, checks, country, harness, officers, violation};
+use crate::{RunError, checks, country, harness, officers, print, violation};
 
 const LACK_MAX: Duration = Duration::from_secs(5);
 /// Each writer has one station, and sends one form at a time. So 500 forms a second allow for 400 ms each.
@@ -27,7 +26,7 @@ const _: () = assert!((WRITERS as u64) < officers::STATIONS);
 /// A run that reaches less of the planned rate proves too little.
 const RATE_PERCENT_MIN: u64 = 80;
 
-pub(super) async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {
+pub(super) async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), RunError> {
     stored::fill(stage, plan.stored).await?;
     let backups = stage.fleet.folder().join("backups").display().to_string();
     let follower = follow(&stage.fleet, &backups).await?;
@@ -50,7 +49,7 @@ pub(super) async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report
     let (station, body) = (country::station(WRITERS.into()), country::body(stage.record.next_form())?);
     let answer = officer.put_tally((country::CONTEST, &station), 0, Uuid::new_v4(), &body).await;
     answer.map_err(|error| violation(format!("the restored cluster accepts no forms: {error}")))?;
-    let back_after = began.elapsed();
+    let back_ms = began.elapsed().as_millis();
 
     let number = |key: &str| restored[key].as_u64().ok_or_else(|| harness(format!("no {key} in {restored}")));
     let (index, forms) = (number("index")?, number("forms")?);
@@ -60,12 +59,16 @@ pub(super) async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report
     let first_lost_us = lost.map(|write| write.ended_us).min().unwrap_or(destroyed_us);
     let lack = Duration::from_micros(destroyed_us - first_lost_us);
     let lost = stage.record.writes() - kept;
-    report.total_loss = Some(TotalLoss { rate, lack, lost, forms, entries: number("entries")?, back_after });
+    let lack_ms = lack.as_millis();
+    print(&format!(
+        "all nodes destroyed at {rate} forms a second: the backup lacks the last {lack_ms} ms, {lost} writes"
+    ));
+    let entries = number("entries")?;
+    print(&format!(
+        "from nothing to accepting forms: {back_ms} ms, for {forms} stored forms and {entries} log entries"
+    ));
     if lack > LACK_MAX || forms < plan.stored {
-        return Err(violation(format!(
-            "the backup has {forms} forms, and lacks the last {} ms",
-            lack.as_millis()
-        )));
+        return Err(violation(format!("the backup has {forms} forms, and lacks the last {lack_ms} ms")));
     }
     if rate * 100 < u64::from(plan.rate) * RATE_PERCENT_MIN {
         return Err(RunError::TooLittle(format!("only {rate} forms a second were accepted")));

@@ -12,12 +12,12 @@ use crate::fleet::{Fleet, NODES};
 use crate::nemesis::require_exit_code;
 use crate::officers::{OFFICERS, first_own};
 use crate::runner::Stage;
-use crate::{RunError, batches, harness, violation};
+use crate::{RunError, batches, harness, say, violation};
 
 /// Makes a follower's flush fail. Returns that follower's position once all nodes are up again. Call only while writes
 /// are stopped.
 pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
-    let Stage { fleet, officers, record, say, .. } = stage;
+    let Stage { fleet, officers, record, .. } = stage;
     let leader = fleet.require_leader().await?;
     let (target, absent) = ((leader + 1) % NODES, (leader + 2) % NODES);
     fleet.kill(absent);
@@ -25,7 +25,7 @@ pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     fleet.disk(target)?.set_failing(true).map_err(harness)?;
     officers.begin_at(leader);
     let batch = batches::write_all(officers, record, first_own(0)..first_own(OFFICERS));
-    let ((), end) = try_join(batch, restart(fleet, target, *say)).await?;
+    let ((), end) = try_join(batch, restart(fleet, target)).await?;
 
     // Restart the followers `target` and `absent` before the old leader. `absent` never received the batch, so the
     // batch survives only if it reached the disk of `target`.
@@ -38,7 +38,7 @@ pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
 }
 
 /// Waits until the node has exited, repairs its disk and restarts the node at once. Returns the exit status.
-async fn restart(fleet: &mut Fleet, target: usize, say: &mut dyn FnMut(&str)) -> Result<String, RunError> {
+async fn restart(fleet: &mut Fleet, target: usize) -> Result<String, RunError> {
     let end = poll(PATIENCE, async || fleet.how_ended(target)).await;
     fleet.disk(target)?.set_failing(false).map_err(harness)?;
     let end = end.ok_or_else(|| violation("a node runs on after a failed flush"))?;

@@ -6,7 +6,6 @@
 mod failed_flush;
 mod report;
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use chaos_checkers::rng::Rng;
@@ -18,9 +17,7 @@ use super::bugs::InjectedBug;
 use super::fleet::{Blueprint, NODES};
 use super::runner::{self, Load, Stage};
 use super::window::progress;
-use super::{CommonArguments, Fault, RunError, checks, officers, require};
-
-pub use self::report::Report;
+use super::{CommonArguments, Fault, RunError, checks, officers, print, require, say};
 
 /// Each round waits for a number of acknowledged writes before it injects its fault. That number is `BEFORE_MIN` plus a
 /// random value below `BEFORE_MORE`.
@@ -59,33 +56,23 @@ pub struct Plan {
     pub common: CommonArguments,
 }
 
-impl Plan {
-    /// The faults that the run injects, each equally often.
-    fn faults(&self) -> &[Fault] {
-        if self.fault.is_empty() { &Fault::CRASHES } else { &self.fault }
-    }
-}
-
-/// Runs the plan and reports each round to `say`. Stops at the first error.
-///
-/// # Errors
-/// The first violation of a guarantee, or a harness failure.
-pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
+/// Runs the plan, with each fault equally often. Stops at the first error.
+pub async fn run(plan: &Plan) -> Result<(), RunError> {
     let Plan { rounds, seed, bug, .. } = *plan;
-    let faults = plan.faults();
+    let faults = if plan.fault.is_empty() { Fault::CRASHES.as_slice() } else { &plan.fault };
     say(&format!("crash: {rounds} rounds, seed {seed}, faults {faults:?}, injected bug {bug:?}"));
     let power = faults.iter().any(|fault| fault.needs_disks());
     let bug = bug.or_else(|| faults.contains(&Fault::HangLeader).then_some(InjectedBug::Machine));
     let overrides = vec![("RAKIT_LOG_ENTRIES_KEPT".to_owned(), ENTRIES_KEPT.to_string())];
-    let blueprint = Blueprint { bug, power, overrides, ..Blueprint::new(rakit, &plan.common) };
-    runner::run_with_report(&blueprint, say, async |stage, report| play(stage, plan, report).await)
+    let blueprint = Blueprint { bug, power, overrides, ..Blueprint::new(&plan.common)? };
+    runner::run(&blueprint, async |stage| play(stage, plan, faults).await).await
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {
-    report.skipped.clone_from(&stage.skipped);
+async fn play(stage: &mut Stage<'_>, plan: &Plan, faults: &[Fault]) -> Result<(), RunError> {
     let is_possible = |fault: &Fault| stage.skipped.is_none() || !fault.needs_disks();
-    let faults: Vec<Fault> = plan.faults().iter().copied().filter(is_possible).collect();
+    let faults: Vec<Fault> = faults.iter().copied().filter(is_possible).collect();
     let mut rng = Rng::new(plan.seed);
+    let mut rounds = Vec::new();
     let mut deck: Vec<Fault> = Vec::new();
     for number in 1..=plan.rounds {
         if deck.is_empty() {
@@ -98,12 +85,13 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
         }
         let result = round(stage, fault, &Choices::draw(&mut rng)).await;
         let line = result.as_ref().map_or_else(|_| format!("{}: failed", fault.name()), Round::to_string);
-        (stage.say)(&format!("round {number}/{}: {line}", plan.rounds));
-        report.rounds.push(result?);
+        say(&format!("round {number}/{}: {line}", plan.rounds));
+        rounds.push(result?);
     }
     // Check all writes again: a later fault may have damaged an earlier write.
     stage.check().await?;
-    report.acknowledged = stage.record.writes();
+    report::print_by_fault(&rounds);
+    print(&format!("{} rounds, {} writes acknowledged", rounds.len(), stage.record.writes()));
     Ok(())
 }
 

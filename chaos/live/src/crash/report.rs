@@ -1,13 +1,11 @@
 //! The results of a `crash` run, as text.
-//!
-//! Invariant: if faults were skipped, the report gives the reason.
 
 use std::fmt;
 use std::time::Duration;
 
 use clap::ValueEnum as _;
 
-use crate::Fault;
+use crate::{Fault, percentile, print};
 
 /// One successful round.
 #[derive(Clone, Debug)]
@@ -28,15 +26,6 @@ pub(super) struct Round {
     pub(super) takeover: Option<Duration>,
 }
 
-#[derive(Clone, Debug, Default)]
-pub struct Report {
-    pub(super) rounds: Vec<Round>,
-    /// Total number of acknowledged writes. Each was found on every node.
-    pub acknowledged: u64,
-    /// Why power losses and full disks were skipped, if they were.
-    pub skipped: Option<String>,
-}
-
 impl fmt::Display for Round {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let led = if self.led { ", the leader" } else { "" };
@@ -55,31 +44,22 @@ impl fmt::Display for Round {
     }
 }
 
-impl fmt::Display for Report {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for &fault in Fault::value_variants() {
-            let rounds: Vec<&Round> = self.rounds.iter().filter(|round| round.fault == fault).collect();
-            if rounds.is_empty() {
-                continue;
-            }
-            let led = rounds.iter().filter(|round| round.led).count();
-            let mut ready: Vec<u128> = rounds.iter().map(|round| round.ready.as_millis()).collect();
-            ready.sort_unstable();
-            let middle = ready.get(ready.len() / 2).copied().unwrap_or(0);
-            let longest = ready.last().copied().unwrap_or(0);
-            writeln!(
-                formatter,
-                "{:18} {:4} rounds, {led:4} with the leader; start to ready: median {middle} ms, longest {longest} ms",
-                fault.name(),
-                rounds.len(),
-            )?;
-            if let Some(slowest) = rounds.iter().filter_map(|round| round.takeover).max() {
-                writeln!(formatter, "{:18} another node led after {} ms at most", "", slowest.as_millis())?;
-            }
+pub(super) fn print_by_fault(rounds: &[Round]) {
+    for &fault in Fault::value_variants() {
+        let rounds: Vec<&Round> = rounds.iter().filter(|round| round.fault == fault).collect();
+        if rounds.is_empty() {
+            continue;
         }
-        if let Some(why) = &self.skipped {
-            writeln!(formatter, "SKIPPED power losses and full disks: {why}")?;
+        let led = rounds.iter().filter(|round| round.led).count();
+        let ready: Vec<u128> = rounds.iter().map(|round| round.ready.as_millis()).collect();
+        let [median, longest] = [50, 100].map(|percent| percentile(&ready, percent));
+        print(&format!(
+            "{:18} {:4} rounds, {led:4} with the leader; start to ready: median {median} ms, longest {longest} ms",
+            fault.name(),
+            rounds.len(),
+        ));
+        if let Some(slowest) = rounds.iter().filter_map(|round| round.takeover).max() {
+            print(&format!("{:18} another node led after {} ms at most", "", slowest.as_millis()));
         }
-        writeln!(formatter, "{} rounds, {} writes acknowledged", self.rounds.len(), self.acknowledged)
     }
 }

@@ -9,8 +9,6 @@ mod runbooks;
 mod sites;
 mod users;
 
-use std::path::PathBuf;
-
 use kit::clamd::Clamd;
 use kit::seaweed::Seaweed;
 
@@ -19,31 +17,26 @@ use self::runbooks::Runbook;
 use self::users::Users;
 use super::fleet::Blueprint;
 use super::runner::{self, Stage};
-use super::{RunError, harness, on_one_thread, violation};
+use super::{RunError, harness, say, violation};
 
-/// Runs the drill and reports each runbook to `say`.
-///
-/// # Errors
-/// A violation of a guarantee, or a harness failure.
-pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
+/// Runs the drill.
+pub async fn run(plan: &Plan) -> Result<(), RunError> {
     let plan = &Plan { nodes: if plan.sites { sites::VOTERS } else { plan.nodes }, ..plan.clone() };
-    on_one_thread(async {
-        let parent = plan.common.parent_dir();
-        let scanner = Clamd::start_in(&parent, &kit::clamd::eicar()).await.map_err(harness)?;
-        let sms = ("RAKIT_SMS_NUMBERS".to_owned(), "+628110000001".to_owned());
-        let store = if plan.bucket { Some(Seaweed::start(&parent).await.map_err(harness)?) } else { None };
-        let blueprint = Blueprint {
-            nodes: plan.nodes,
-            level: plan.level,
-            overrides: store.iter().flat_map(Seaweed::settings).chain([scanner.setting(), sms]).collect(),
-            links: plan.sites,
-            // An edge, an upload node, and a replacement for each voter.
-            guests: if plan.sites { 2 + sites::VOTERS } else { 1 },
-            stations: users::STATIONS,
-            ..Blueprint::new(rakit, &plan.common)
-        };
-        runner::run(&blueprint, say, async |stage| Box::pin(play(stage, plan, store)).await).await
-    })
+    let parent = plan.common.parent_dir();
+    let scanner = Clamd::start_in(&parent, &kit::clamd::eicar()).await.map_err(harness)?;
+    let sms = ("RAKIT_SMS_NUMBERS".to_owned(), "+628110000001".to_owned());
+    let store = if plan.bucket { Some(Seaweed::start(&parent).await.map_err(harness)?) } else { None };
+    let blueprint = Blueprint {
+        nodes: plan.nodes,
+        level: plan.level,
+        overrides: store.iter().flat_map(Seaweed::settings).chain([scanner.setting(), sms]).collect(),
+        links: plan.sites,
+        // An edge, an upload node, and a replacement for each voter.
+        guests: if plan.sites { 2 + sites::VOTERS } else { 1 },
+        stations: users::STATIONS,
+        ..Blueprint::new(&plan.common)?
+    };
+    runner::run(&blueprint, async |stage| Box::pin(play(stage, plan, store)).await).await
 }
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, store: Option<Seaweed>) -> Result<(), RunError> {
@@ -53,7 +46,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, store: Option<Seaweed>) -> Res
     let runbooks = if plan.sites { Runbook::AT_SITES } else { Runbook::IN_ONE_ROOM };
     let mut users = Users::prepare(stage, runbooks.len()).await?;
     users.decide(&stage.fleet).await?;
-    (stage.say)("the rehearsal is over, and the contest is amended");
+    say("the rehearsal is over, and the contest is amended");
     let mut violations = users.send_forms(stage).await?;
     for runbook in runbooks {
         runbook.follow(stage, &mut users, plan).await?;
@@ -61,7 +54,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, store: Option<Seaweed>) -> Res
         runbooks::fill_up(stage, &mut users, plan).await?;
         violations += users.check_public(stage).await?;
         stage.check().await?;
-        (stage.say)(&format!("{}: {} voters, {} forms", runbook.name(), plan.nodes, stage.record.writes()));
+        say(&format!("{}: {} voters, {} forms", runbook.name(), plan.nodes, stage.record.writes()));
     }
     if violations > 0 { Err(violation(format!("users found {violations} violations"))) } else { Ok(()) }
 }

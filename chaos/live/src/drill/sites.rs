@@ -15,7 +15,7 @@ use crate::fleet::Fleet;
 use crate::officers::OFFICERS;
 use crate::runner::{Load, Stage};
 use crate::window::{Window, progress};
-use crate::{RunError, harness, violation};
+use crate::{RunError, harness, say, violation};
 
 pub(super) const VOTERS: usize = 5;
 /// The sites, the preferred one first.
@@ -54,7 +54,7 @@ pub(super) async fn lose_each(stage: &mut Stage<'_>, writes: u64) -> Result<(), 
             let script = async |stage: &mut Stage<'_>| sites.lose(stage, site, fault, writes).await;
             let (gap, returned) = stage.under_load(Load::Steady, 0, script).await?;
             stage.check().await?;
-            (stage.say)(&format!(
+            say(&format!(
                 "site {name} {what}: 0 of {} forms lost or doubled, {} ms without writes; site {} leads {} ms after \
                  the return",
                 stage.record.writes(),

@@ -24,7 +24,7 @@ use super::phone::{Phone, Sheet, call};
 use crate::fleet::Fleet;
 use crate::runner::Stage;
 use crate::sms::gateway::Gateway;
-use crate::{RunError, country, harness, officers, operator, require, violation};
+use crate::{RunError, country, harness, officers, operator, require, say, violation};
 
 /// Number of stations in the sample country. The background load writes only to the first few hundred.
 pub(super) const STATIONS: u64 = 600;
@@ -61,14 +61,11 @@ fn now_ms() -> u64 {
 }
 
 /// Reports the violations among the results, and returns their number.
-fn report_violations<const N: usize>(
-    stage: &mut Stage<'_>,
-    results: [(&str, Result<(), RunError>); N],
-) -> Result<u64, RunError> {
+fn report_violations<const N: usize>(results: [(&str, Result<(), RunError>); N]) -> Result<u64, RunError> {
     let mut count = 0;
     for (user, result) in results {
         if let Err(RunError::Violation(detail)) = result {
-            (stage.say)(&format!("VIOLATION for {user}: {detail}"));
+            say(&format!("VIOLATION for {user}: {detail}"));
             count += 1;
         } else {
             result?;
@@ -200,7 +197,7 @@ impl Users {
     }
 
     /// Each officer sends a form. Returns the number of violations.
-    pub(super) async fn send_forms(&mut self, stage: &mut Stage<'_>) -> Result<u64, RunError> {
+    pub(super) async fn send_forms(&mut self, stage: &Stage<'_>) -> Result<u64, RunError> {
         let fleet = &stage.fleet;
         let token = fleet.folder().join("provider.token");
         kit::write_file(&token, PROVIDER_TOKEN).map_err(harness)?;
@@ -221,7 +218,7 @@ impl Users {
             ("a late practice SMS", require(late.starts_with("DITOLAK"), || late.clone())),
             ("the gateway", gateway.stop().await),
         ];
-        report_violations(stage, results)
+        report_violations(results)
     }
 
     async fn report(&mut self, stage: &Stage<'_>, is_new: bool) -> Result<(), RunError> {
@@ -250,7 +247,7 @@ impl Users {
 
     /// Runs the checks that readers, the witness and the verifier make on the published data. Returns the number of
     /// violations.
-    pub(super) async fn check_public(&mut self, stage: &mut Stage<'_>) -> Result<u64, RunError> {
+    pub(super) async fn check_public(&mut self, stage: &Stage<'_>) -> Result<u64, RunError> {
         let fleet = &stage.fleet;
         let edge = &fleet.spec(self.edge.ok_or_else(|| harness("no edge"))?)?.public;
         let results = [
@@ -258,7 +255,7 @@ impl Users {
             ("the witness or the verifier", audit(fleet, edge, !self.announced.is_empty()).await),
             ("the operator", self.count_lost_photos(fleet).await),
         ];
-        report_violations(stage, results)
+        report_violations(results)
     }
 
     async fn read(&self, fleet: &Fleet) -> Result<(), RunError> {

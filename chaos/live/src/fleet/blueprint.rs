@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::bugs::InjectedBug;
-use crate::{CommonArguments, country};
+use crate::{CommonArguments, RunError, country};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Blueprint {
@@ -46,9 +46,9 @@ pub(crate) enum Ports {
 
 impl Blueprint {
     /// Three nodes with default options.
-    pub(crate) fn new(rakit: PathBuf, common: &CommonArguments) -> Self {
-        Self {
-            rakit,
+    pub(crate) fn new(common: &CommonArguments) -> Result<Self, RunError> {
+        Ok(Self {
+            rakit: common.rakit()?,
             founders: Vec::new(),
             parent_dir: common.parent_dir(),
             bug: None,
@@ -61,7 +61,7 @@ impl Blueprint {
             overrides: Vec::new(),
             ports: Ports::Closed,
             level: tally::LEVEL_NEWEST,
-        }
+        })
     }
 
     /// The binary that the node at `place` runs at its first start.

@@ -17,7 +17,7 @@ use crate::officers::OFFICERS;
 use crate::record::{self, Record, WriteOutcome};
 use crate::transport::{HttpClient, HttpTransport};
 use crate::window::{Window, progress};
-use crate::{RunError, harness};
+use crate::{RunError, harness, say};
 
 /// Timeout of one attempt. It is short, because an etcd member that forwards a put to a dead leader blocks for 5 s plus
 /// two election timeouts.
@@ -26,12 +26,7 @@ const ATTEMPT_MS: u64 = 1_000;
 const VALUE_LETTERS: usize = 900;
 
 /// Kills the leader repeatedly under load. For each kill, returns the longest gap between acknowledged writes.
-pub(super) async fn kills(
-    count: u32,
-    timers: Timers,
-    parent: &Path,
-    say: &mut dyn FnMut(&str),
-) -> Result<Vec<Duration>, RunError> {
+pub(super) async fn kills(count: u32, timers: Timers, parent: &Path) -> Result<Vec<Duration>, RunError> {
     let mut etcd = Etcd::start(parent, timers).await.map_err(harness)?;
     let transport = Arc::new(HttpTransport::new(&etcd.authority)?);
     // Each client starts at a different member, as the officers do.

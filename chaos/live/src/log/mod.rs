@@ -9,8 +9,6 @@ mod lies;
 mod mirror;
 mod outsiders;
 
-use std::path::PathBuf;
-
 use clap::ValueEnum;
 use tokio::time::Instant;
 
@@ -19,7 +17,7 @@ use self::outsiders::Witness;
 use super::bugs::InjectedBug;
 use super::fleet::Blueprint;
 use super::runner::{self, Stage};
-use super::{CommonArguments, RunError, operator};
+use super::{CommonArguments, RunError, operator, print, say};
 
 /// A bug to inject. A run injects the bugs in the order listed here.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
@@ -58,17 +56,13 @@ pub struct Plan {
 /// Number of writes before the first cosignature. It is enough to fill more than one tile of the log.
 const WRITES_EARLY: u64 = 260;
 
-/// Runs the plan and reports each step to `say`. Returns a report of the injected bugs that a witness or the verifier
-/// detected, with one line per detection.
-///
-/// # Errors
-/// Fails if an injected bug goes undetected, another guarantee is violated, or the harness itself fails.
-pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (String, Result<(), RunError>) {
-    let blueprint = Blueprint { bug: Some(InjectedBug::Machine), ..Blueprint::new(rakit, &plan.common) };
-    runner::run_with_report(&blueprint, say, async |stage, report| Box::pin(play(stage, plan, report)).await)
+/// Prints one line for each detection. An injected bug that goes undetected is a violation.
+pub async fn run(plan: &Plan) -> Result<(), RunError> {
+    let blueprint = Blueprint { bug: Some(InjectedBug::Machine), ..Blueprint::new(&plan.common)? };
+    runner::run(&blueprint, async |stage| Box::pin(play(stage, plan)).await).await
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result<(), RunError> {
+async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), RunError> {
     let history = prepare(stage).await?;
     let is_planned = |bug: &&LogBug| plan.bugs.is_empty() || plan.bugs.contains(bug);
     for bug in LogBug::value_variants().iter().filter(is_planned) {
@@ -84,8 +78,10 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result
             LogBug::RestoredBackup => events::restored_backup(stage, &history).await,
             LogBug::OfflineWitness => events::offline_witness(stage, &history, plan.hours_offline).await,
         };
-        (stage.say)(&format!("{name}: {} ms", began.elapsed().as_millis()));
-        report.extend(verdicts?.iter().map(|verdict| format!("noticed {name}: {verdict}\n")));
+        say(&format!("{name}: {} ms", began.elapsed().as_millis()));
+        for verdict in verdicts? {
+            print(&format!("noticed {name}: {verdict}"));
+        }
     }
     stage.check().await
 }
@@ -104,6 +100,6 @@ async fn prepare(stage: &mut Stage<'_>) -> Result<History, RunError> {
     // Control case: the verifier must accept a mirror that serves the true log.
     let mirror = lies::serve(&stage.fleet, late.signed(&lies::majority(&stage.fleet, &late)?)?).await?;
     outsiders::verified(&stage.fleet, &mirror.url).await?;
-    (stage.say)(&format!("witnesses cosigned {} and {} entries", early.entries.len(), late.entries.len()));
+    say(&format!("witnesses cosigned {} and {} entries", early.entries.len(), late.entries.len()));
     Ok(History { early, late, behind, current, backup })
 }

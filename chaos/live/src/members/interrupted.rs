@@ -9,7 +9,7 @@ use kit::node::Guest;
 use tokio::time::{Instant, sleep};
 
 use super::run::{MembersRun, Plan, remove, voter};
-use crate::{RunError, violation};
+use crate::{RunError, say, violation};
 
 /// Delays before the leader is killed. Each is a percentage of the time that a membership command takes. Most of that
 /// time is process start-up.
@@ -30,7 +30,7 @@ pub(super) async fn two_at_once(stage: &mut MembersRun<'_>) -> Result<(), RunErr
         let (first_ended, second_ended) = both.await?;
         for (args, ended) in [(&one, &first_ended), (&two, &second_ended)] {
             if !ended.done() {
-                (stage.say)(&format!("during another change, {}: {}", args.join(" "), ended.reason()));
+                say(&format!("during another change, {}: {}", args.join(" "), ended.reason()));
                 if ended.reason().is_empty() {
                     return Err(violation(format!("`rakit {}`: refused silently", args.join(" "))));
                 }
@@ -113,9 +113,9 @@ async fn interrupt(
         // Kill the operator's command too, if it is still running: it would retry by itself.
     };
     stage.fleet.kill(leader);
-    stage.report.interrupted += 1;
+    stage.counts.interrupted += 1;
     if !given {
-        stage.report.repeated += 1;
+        stage.counts.repeated += 1;
     }
     stage.retry(&args).await?;
     if leader != place || verb == "promote" {

@@ -7,11 +7,10 @@ use kit::command::CommandOutput;
 use kit::wait::{PATIENCE, poll};
 use tokio::time::Instant;
 
-use super::report::Report;
 use crate::fleet::Fleet;
 use crate::record::Record;
-use crate::window::{Window, progress};
-use crate::{CommonArguments, RunError, operator, require, violation};
+use crate::window::{Window, WriteFigures, progress};
+use crate::{CommonArguments, RunError, operator, print, require, say, violation};
 
 /// Number of acknowledged writes to wait for before and after each change.
 const AROUND: u64 = 20;
@@ -37,8 +36,17 @@ pub(super) type Roster = BTreeMap<u64, String>;
 pub(super) struct MembersRun<'a> {
     pub(super) fleet: &'a mut Fleet,
     pub(super) record: &'a Record,
-    pub(super) report: &'a mut Report,
-    pub(super) say: &'a mut dyn FnMut(&str),
+    pub(super) counts: Counts,
+}
+
+#[derive(Default)]
+pub(super) struct Counts {
+    /// Invalid commands that were refused.
+    pub(super) refused: u32,
+    /// Membership changes during which the leader was killed.
+    pub(super) interrupted: u32,
+    /// Interrupted changes that had to be repeated.
+    pub(super) repeated: u32,
 }
 
 impl MembersRun<'_> {
@@ -52,8 +60,12 @@ impl MembersRun<'_> {
         let window = Window::open(self.record);
         let done = step(self).await?;
         progress(self.record, AROUND).await?;
-        let line = self.report.step(what, window.close());
-        (self.say)(&line);
+        let WriteFigures { writes, retries, slowest, gap, .. } = window.close();
+        print(&format!(
+            "{what:44} {writes:6} writes, none failed; {retries:3} first attempts went to another node; slowest {:5} ms, longest gap {:5} ms",
+            slowest.as_millis(),
+            gap.as_millis()
+        ));
         Ok(done)
     }
 
@@ -120,8 +132,8 @@ impl MembersRun<'_> {
         require(after == *before, || {
             format!("{what}: refused, but the members were {before:?}, are {after:?}")
         })?;
-        (self.say)(&format!("refused, {what}: {line}"));
-        self.report.refused += 1;
+        say(&format!("refused, {what}: {line}"));
+        self.counts.refused += 1;
         Ok(())
     }
 

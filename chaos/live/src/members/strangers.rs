@@ -15,7 +15,7 @@ use super::run::{MembersRun, unchanged, voter};
 use crate::doctor::run as run_tool;
 use crate::operator;
 use crate::window::progress;
-use crate::{RunError, harness, require, violation};
+use crate::{RunError, harness, require, say, violation};
 
 /// Deadline for a rejected node to exit.
 const END_MAX: Duration = Duration::from_secs(30);
@@ -35,7 +35,7 @@ pub(super) async fn restart_removed(stage: &mut MembersRun<'_>, place: usize) ->
     stage.fleet.kill(place);
     require(!ready, || "a removed node says that it is ready")?;
     require(stage.led_cluster().await?.term == term, || "a removed node that came back caused an election")?;
-    (stage.say)(&format!("a removed node came back and said: {last_line}"));
+    say(&format!("a removed node came back and said: {last_line}"));
     unchanged("a removed node came back", stage, &before).await
 }
 
@@ -48,8 +48,8 @@ async fn ends(stage: &mut MembersRun<'_>, place: usize, what: &str) -> Result<()
     if status != PRECONDITION || last_line.is_empty() {
         return Err(violation(format!("{what}: it ended with {status}, saying: {last_line}")));
     }
-    (stage.say)(&format!("refused, {what}: {last_line}"));
-    stage.report.refused += 1;
+    say(&format!("refused, {what}: {last_line}"));
+    stage.counts.refused += 1;
     Ok(())
 }
 

@@ -17,10 +17,10 @@ use super::faults::{self, Kind, PlannedFault, Releases};
 use super::plan::Plan;
 use super::scenarios::{HOUR_FORMS, Scenario};
 use super::watch::Silence;
-use crate::RunError;
 use crate::fleet::Fleet;
 use crate::record::Record;
 use crate::report::{self, RunReport};
+use crate::{RunError, say};
 
 /// Range of the pause between two faults.
 const CALM_MS: (u64, u64) = (100, 700);
@@ -43,7 +43,6 @@ impl Conductor<'_> {
         &self,
         fleet: &mut Fleet,
         run_report: &mut RunReport,
-        say: &mut dyn FnMut(&str),
     ) -> Result<(), RunError> {
         let mut rng = Rng::of(self.plan.seed, 0);
         let end = Duration::from_secs(self.plan.seconds);

@@ -28,7 +28,6 @@ mod watch;
 
 use std::cell::Cell;
 use std::io::ErrorKind;
-use std::path::PathBuf;
 
 use futures_util::future::join_all;
 use kit::clamd::Clamd;
@@ -51,7 +50,7 @@ use super::bugs::InjectedBug;
 use super::fleet::{Blueprint, Ports};
 use super::hosts::Hosts;
 use super::runner::{self, Load, Stage};
-use super::{RunError, checks, country, harness, log_checks, on_one_thread, violation};
+use super::{RunError, checks, country, harness, log_checks, print, say, violation};
 use crate::report::{Operation, OperationOutcome, RunReport, Stretch};
 
 pub use self::bugs::ScenarioBug;
@@ -61,30 +60,26 @@ pub use self::scenarios::Scenario;
 const BUCKET_SETTINGS: [(&str, &str); 2] =
     [("RAKIT_BUCKET_KEEP_UNNAMED_S", "30"), ("RAKIT_ATTACHMENTS_PULL_BYTES_PER_SECOND", "400000")];
 
-/// Runs the plan and reports each fault to `say`. Returns the observations even if the run fails.
-///
-/// # Errors
-/// Returns the first violation that a checker found. Also fails if too few events occurred, or the harness failed.
-pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (RunReport, Result<(), RunError>) {
+/// Runs the plan. Prints and saves the report even if the run fails.
+pub async fn run(plan: &Plan) -> Result<(), RunError> {
     let Plan { scenario, nodes, seconds, seed, .. } = plan;
+    say(&format!("{}: {}", scenario.name(), scenario.description()));
     let mut report = RunReport {
         scenario: format!("{}, {nodes} nodes, {seconds} s, seed {seed}", scenario.name()),
         repeat: plan.command_line(),
         ..RunReport::default()
     };
-    let lacks = if plan.scenario == Scenario::Hosts {
-        Hosts::new(1).err()
-    } else {
-        let lacks = plan.scenario == Scenario::SideBySide && plan.other.is_none();
-        lacks.then(|| "no program of another release: name one with --other".to_owned())
-    };
-    if let Some(why) = lacks {
-        say(&format!("SKIPPED: {why}"));
-        report.skipped = Some(why);
-        return (report, Ok(()));
+    if *scenario == Scenario::Hosts {
+        report.skipped = Hosts::new(1).err();
+    } else if *scenario == Scenario::SideBySide && plan.other.is_none() {
+        report.skipped = Some("no program of another release: name one with --other".to_owned());
     }
-    let result = on_one_thread(play(plan, rakit, &mut report, say));
-    (report, result)
+    let result = if report.skipped.is_none() { play(plan, &mut report).await } else { Ok(()) };
+    let unwritten = |error| harness(format!("the report was not written: {error}"));
+    print(&if plan.json { report.to_json().map_err(unwritten)? } else { report.to_text() });
+    plan.report.iter().try_for_each(|directory| report.save(directory)).map_err(unwritten)?;
+    result?;
+    report.skipped.map_or(Ok(()), |why| Err(RunError::Skipped(why)))
 }
 
 /// Fails if a checker found a violation, or if the run had too few checks, faults or writes.
@@ -110,7 +105,7 @@ fn enough(plan: &Plan, report: &RunReport) -> Result<(), RunError> {
 }
 
 /// Selects the scenario's faults that the plan allows. Also returns the blueprint of a cluster that supports them.
-fn prepare(plan: &Plan, rakit: PathBuf, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint), RunError> {
+fn prepare(plan: &Plan, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint), RunError> {
     let mut kinds = plan.scenario.kinds();
     let named = |kind: &Kind| plan.faults.is_empty() || plan.faults.iter().any(|name| name == kind.name());
     kinds.retain(named);
@@ -118,7 +113,8 @@ fn prepare(plan: &Plan, rakit: PathBuf, scanner: Option<&Clamd>) -> Result<(Vec<
         return Err(RunError::TooLittle(format!("{} has no such fault", plan.scenario.name())));
     }
     let needs = |needed: Needs| kinds.iter().any(|kind| kind.needs() == needed);
-    let founders = plan.scenario.founders(&rakit, plan.other.as_ref());
+    let defaults = Blueprint::new(&plan.common)?;
+    let founders = plan.scenario.founders(&defaults.rakit, plan.other.as_ref());
     let has_releases = !founders.is_empty() || (plan.other.is_some() && needs(Needs::Releases));
     let blueprint = Blueprint {
         nodes: plan.nodes,
@@ -131,7 +127,7 @@ fn prepare(plan: &Plan, rakit: PathBuf, scanner: Option<&Clamd>) -> Result<(Vec<
         founders,
         level: plan.level.unwrap_or(if has_releases { tally::LEVEL_FLOOR } else { tally::LEVEL_NEWEST }),
         overrides: scanner.into_iter().map(Clamd::setting).collect(),
-        ..Blueprint::new(rakit, &plan.common)
+        ..defaults
     };
     if plan.other.is_none() {
         kinds.retain(|kind| kind.needs() != Needs::Releases);
@@ -139,12 +135,7 @@ fn prepare(plan: &Plan, rakit: PathBuf, scanner: Option<&Clamd>) -> Result<(Vec<
     Ok((kinds, blueprint))
 }
 
-async fn play(
-    plan: &Plan,
-    rakit: PathBuf,
-    report: &mut RunReport,
-    say: &mut dyn FnMut(&str),
-) -> Result<(), RunError> {
+async fn play(plan: &Plan, report: &mut RunReport) -> Result<(), RunError> {
     // The scanner needs at least one virus signature to start. So the injected bug `BlindScanner` gives it a signature
     // that matches no upload.
     let virus =
@@ -155,14 +146,14 @@ async fn play(
         Err(error) if is_required || error.kind() != ErrorKind::NotFound => return Err(harness(error)),
         started => started.map_err(|missing| missing.to_string()),
     };
-    let (mut kinds, mut blueprint) = prepare(plan, rakit, scanner.as_ref().ok())?;
+    let (mut kinds, mut blueprint) = prepare(plan, scanner.as_ref().ok())?;
     let mut store = None;
     if plan.scenario == Scenario::Bucket {
         let settings = store.insert(Seaweed::start(&parent).await.map_err(harness)?).settings();
         blueprint.overrides.extend(settings);
         blueprint.overrides.extend(BUCKET_SETTINGS.map(|(name, value)| (name.to_owned(), value.to_owned())));
     }
-    runner::run(&blueprint, say, async |stage| {
+    runner::run(&blueprint, async |stage| {
         if let Some(store) = store {
             stage.fleet.use_bucket(store).await?;
         }
@@ -173,7 +164,7 @@ async fn play(
             report.skipped = Some(why.clone());
         }
         if let Err(why) = &scanner {
-            (stage.say)(&format!("SKIPPED photos: {why}"));
+            say(&format!("SKIPPED photos: {why}"));
             stage.record.excuse("photos");
             report.skipped = Some(why.clone());
         }
@@ -221,7 +212,7 @@ async fn inject_and_check(
             let releases =
                 Releases::new(stage.fleet.rakit(), plan.other.as_deref(), injected, record).await?;
             let conductor = Conductor { plan, kinds, record, silence: &silence, releases };
-            conductor.conduct(&mut stage.fleet, report, stage.say).await
+            conductor.conduct(&mut stage.fleet, report).await
         });
         let result = conducting.await;
         stop_audience.set(true);
@@ -245,7 +236,7 @@ async fn inject_and_check(
 
 /// Checks the nodes' final state. Call after writes have stopped.
 async fn check(
-    stage: &mut Stage<'_>,
+    stage: &Stage<'_>,
     audience: &AudienceContext<'_>,
     observations: AudienceObservations,
     report: &mut RunReport,
@@ -259,7 +250,7 @@ async fn check(
     checks::order(record);
     let took_ms = began.elapsed().as_millis();
     let operations: usize = record.stations().values().map(Vec::len).sum();
-    (stage.say)(&format!("the order of {operations} operations was checked in {took_ms} ms"));
+    say(&format!("the order of {operations} operations was checked in {took_ms} ms"));
     report.numbers.push(("order judged".to_owned(), format!("{operations} operations in {took_ms} ms")));
     report.numbers.push(("most memory of each node".to_owned(), verdicts::memory(record)));
     log_checks::finish(fleet, record).await

@@ -44,7 +44,7 @@ pub enum Scenario {
     SideBySide,
     /// Photos are in an object store that dies, hangs, fills up or returns wrong bytes. Nodes die too, also while photos move.
     Bucket,
-    /// Runs the faults of the other scenarios in turn.
+    /// Runs the faults of the other scenarios in turn, except those of `hosts` and `bucket`.
     Mixed,
 }
 
@@ -54,32 +54,9 @@ impl Scenario {
         crate::name_of(&self)
     }
 
-    /// A one-sentence description.
-    pub const fn description(self) -> &'static str {
-        match self {
-            Self::Kills => "kill -9 of the leader, of others, of all, of all but one",
-            Self::Survivors => "kill -9 of all but one, which keeps serving readers",
-            Self::Pauses => "nodes are paused for up to 2.5 s",
-            Self::Partitions => "partitions: both ways, one way, minority, bridge, ring",
-            Self::Hosts => "the same between network namespaces, with dropped packets; and lossy links",
-            Self::BadLines => "links that are slow, throttled, flapping or reset",
-            Self::HandOvers => "repeated leadership transfers",
-            Self::Disks => "power losses of one and of all, full disks, a hung disk of the leader",
-            Self::Operators => {
-                "leadership transfers, rollouts, clock skew, a new CA; with backups and a flood of readers"
-            }
-            Self::Upgrades => "rakit rollout of settings, and from another release to this one, back and on",
-            Self::Interruptions => {
-                "rakit rollout with a killed command or node, a full disk, or a node that does not start"
-            }
-            Self::SideBySide => {
-                "nodes of two releases in one cluster, an hour of election night in ten minutes"
-            }
-            Self::Bucket => {
-                "an object store that dies, hangs, fills up or is wrong; kills, also during a move"
-            }
-            Self::Mixed => "all of these in turn, except hosts and bucket",
-        }
+    /// The description that `--help` shows.
+    pub fn description(self) -> String {
+        self.to_possible_value().and_then(|value| Some(value.get_help()?.to_string())).unwrap_or_default()
     }
 
     /// The faults that this scenario injects. A fault listed twice occurs twice as often.

@@ -18,7 +18,6 @@ mod traffic;
 mod typing;
 
 use std::cell::{Cell, RefCell};
-use std::path::PathBuf;
 use std::time::Duration;
 
 use chaos_checkers::node_logs;
@@ -39,7 +38,7 @@ use self::rounds::Courier;
 use self::traffic::{Event, Traffic};
 use super::fleet::{Blueprint, Fleet};
 use super::runner::{self, Stage};
-use super::{CommonArguments, RunError, violation};
+use super::{CommonArguments, RunError, print, say, violation};
 
 /// The pause of the modem between two scans of its directories.
 const MODEM_PAUSE: Duration = Duration::from_millis(20);
@@ -61,18 +60,15 @@ pub struct Plan {
     pub common: CommonArguments,
 }
 
-/// Runs the plan. Reports each step to `say`, and returns a text with the run's figures.
-///
-/// # Errors
-/// Fails if a check finds a violation, or if the test harness itself fails.
-pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (String, Result<(), RunError>) {
+/// Runs the plan.
+pub async fn run(plan: &Plan) -> Result<(), RunError> {
     let overrides = vec![("RAKIT_SMS_NUMBERS".to_owned(), "+628110000001,+628110000002".to_owned())];
-    let blueprint = Blueprint { overrides, ..Blueprint::new(rakit, &plan.common) };
-    runner::run_with_report(&blueprint, say, async |stage, report| Box::pin(play(stage, plan, report)).await)
+    let blueprint = Blueprint { overrides, ..Blueprint::new(&plan.common)? };
+    runner::run(&blueprint, async |stage| Box::pin(play(stage, plan)).await).await
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result<(), RunError> {
-    let (Stage { fleet, officers: admin, say, .. }, began) = (stage, Instant::now());
+async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), RunError> {
+    let (Stage { fleet, officers: admin, .. }, began) = (stage, Instant::now());
     // On average, 3 stations send more than 5 messages. So this many stations can send all planned messages.
     let stations = plan.messages / 5 * 3 + 100;
     let register = Register::load(fleet, admin, stations).await?;
@@ -113,12 +109,12 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result
 
     let mut history = courier.history.take();
     outcome::read(fleet, &mut history).await?;
-    *report = figures(&traffic, &history, &nemesis, sending, began.elapsed());
+    print(&figures(&traffic, &history, &nemesis, sending, began.elapsed()));
     let violations = [sms::check(&history), check_logs(fleet, &mut gateways)?].concat();
     if !violations.is_empty() {
         return Err(violation(format!("one form by SMS counts once (P12):\n  {}", violations.join("\n  "))));
     }
-    report.push_str("kept   one form by SMS counts once (P12)\n");
+    print("kept   one form by SMS counts once (P12)");
     Ok(())
 }
 
@@ -189,5 +185,5 @@ fn figures(
             whole.as_secs()
         ),
     ]);
-    lines.join("\n") + "\n"
+    lines.join("\n")
 }

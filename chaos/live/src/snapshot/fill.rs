@@ -17,7 +17,7 @@ use super::plan::FILLED;
 use super::report::{Report, mebibytes, mebibytes_a_second};
 use crate::fleet::Fleet;
 use crate::transport::HttpClient;
-use crate::{RunError, batches, country, harness};
+use crate::{RunError, batches, country, harness, say};
 
 /// Concurrent batches.
 const FILLERS: u64 = 6;
@@ -37,7 +37,6 @@ pub(super) async fn fill(
     officers: &HttpClient,
     bytes: u64,
     report: &mut Report,
-    say: &mut dyn FnMut(&str),
 ) -> Result<(), RunError> {
     let began = Instant::now();
     let sent = Cell::new(0_u64);

@@ -9,8 +9,6 @@ mod proxy;
 mod report;
 mod transfer;
 
-use std::path::PathBuf;
-
 use kit::links::{Distance, LinkProxy, Links};
 
 use self::plan::FILLED;
@@ -18,19 +16,16 @@ pub use self::plan::Plan;
 use self::proxy::Proxy;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
-use super::{RunError, country, harness};
-pub use report::Report;
+use super::{RunError, country, harness, print, say};
+use report::Report;
 
 /// Snapshot size in bytes. Below this size, the run shortens the nodes' log retention. Otherwise the nodes keep the
 /// default retention.
 const DEFAULT_RETENTION_FROM: u64 = 1024 * 1024 * 1024;
 
-/// Runs the plan and reports each step to `say`.
-///
-/// # Errors
-/// Returns the first violation that a check found, or a harness failure.
-pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
-    let mut blueprint = Blueprint::new(rakit, &plan.common);
+/// Runs the plan, and prints its figures even if it fails.
+pub async fn run(plan: &Plan) -> Result<(), RunError> {
+    let mut blueprint = Blueprint::new(&plan.common)?;
     blueprint.founders.extend(plan.other.clone());
     blueprint.level =
         plan.level.unwrap_or(if plan.other.is_some() { tally::LEVEL_FLOOR } else { blueprint.level });
@@ -41,11 +36,14 @@ pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, R
         let keep = |key: &str, value: u64| (format!("RAKIT_LOG_{key}"), value.to_string());
         blueprint.overrides = vec![keep("ENTRIES_KEPT", 1_000), keep("BYTES_KEPT", 1024 * 1024)];
     }
-    runner::run_with_report(&blueprint, say, async |stage, report| play(stage, plan, report).await)
+    let mut report = Report::default();
+    let result = runner::run(&blueprint, async |stage| play(stage, plan, &mut report).await).await;
+    print(report.to_string().trim_end());
+    result
 }
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {
-    fill::fill(&stage.fleet, &stage.officers, plan.bytes(), report, stage.say).await?;
+    fill::fill(&stage.fleet, &stage.officers, plan.bytes(), report).await?;
     transfer::prepare(&stage.fleet).await?;
     // The leader's snapshot was built again, and can be a little larger.
     report.snapshot_bytes = fill::newest(&stage.fleet.data_of(stage.fleet.require_leader().await?)?)?;
@@ -58,7 +56,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
         .under_load(Load::Strict, 0, async |stage| transfer::play(stage, &proxy, plan, report).await)
         .await?;
     report.acknowledged = stage.record.writes();
-    (stage.say)("checking every acknowledged write on every node");
+    say("checking every acknowledged write on every node");
     stage.check().await?;
     report.check(!plan.no_latency_limits)
 }

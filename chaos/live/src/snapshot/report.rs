@@ -21,7 +21,7 @@ const OVERHEAD_BYTES: u64 = 8 * 1024 * 1024;
 const LOST_BYTES: u64 = 2 * 1024 * 1024;
 
 #[derive(Clone, Debug, Default)]
-pub struct Report {
+pub(super) struct Report {
     /// Size of the snapshot. The next two fields give the number of forms written to reach that size, and the time
     /// taken.
     pub(super) snapshot_bytes: u64,

@@ -22,7 +22,7 @@ use crate::fleet::Fleet;
 use crate::runner::Stage;
 use crate::transport::HttpClient;
 use crate::window::{Window, progress};
-use crate::{RunError, harness, require, violation};
+use crate::{RunError, harness, require, say, violation};
 
 /// Number of writes before the transfer. They give the latency baseline.
 const USUAL_WRITES: u64 = 2_000;
@@ -62,8 +62,7 @@ pub(super) async fn play(
     let id = fleet.admit(place, &guest, false).await?;
     let term = term(fleet).await?;
     let window = Window::open(record);
-    report.age_during_ms =
-        oldest(&voters, run_transfer(fleet, place, proxy, plan, report, stage.say)).await?.0;
+    report.age_during_ms = oldest(&voters, run_transfer(fleet, place, proxy, plan, report)).await?.0;
     report.during = window.close();
     report.passed_bytes = proxy.passed();
     report.leader_changes = self::term(fleet).await?.saturating_sub(term);
@@ -83,7 +82,6 @@ async fn run_transfer(
     proxy: &Proxy,
     plan: &Plan,
     report: &mut Report,
-    say: &mut dyn FnMut(&str),
 ) -> Result<(), RunError> {
     let began = Instant::now();
     let parts = u64::from(plan.cuts) + 1;
