@@ -1,31 +1,13 @@
 //! Short chaos runs that kill nodes and simulate power losses under load; `make chaos` runs them for longer. Also tests
 //! the checkers: a run must fail if its nodes skip flushes.
 
-use kit::command::CommandOutput;
 use tests::program::chaos;
-
-/// Exit code of a run that passed, but skipped some faults because this machine cannot inject them.
-const SKIPPED: i32 = 4;
-
-/// Whether the run skipped power losses. If so, prints the reason, so that the gap in coverage is visible.
-#[expect(clippy::print_stderr, reason = "a skip must be seen")]
-fn skipped(ended: &CommandOutput) -> bool {
-    let skipped = ended.code == SKIPPED;
-    if skipped {
-        let why = ended.stderr.lines().find(|line| line.starts_with("SKIPPED"));
-        eprintln!("{}", why.unwrap_or_else(|| panic!("a skip without a reason: {ended:?}")));
-    }
-    skipped
-}
 
 #[tokio::test]
 #[ignore = "needs the whole machine, and root for disk faults"]
 async fn acknowledged_writes_survive_kills_and_power_losses() {
-    let ended = chaos(&["crash", "--rounds", "4", "--seed", "7"]).await;
-    if !skipped(&ended) {
-        let ended = ended.expect_code(0);
-        assert!(ended.stdout.contains("4 rounds"), "{ended:?}");
-    }
+    let ended = chaos(&["crash", "--rounds", "4", "--seed", "7"]).await.expect_well();
+    assert!(!ended.done() || ended.stdout.contains("4 rounds"), "{ended:?}");
 }
 
 #[tokio::test]
@@ -38,19 +20,18 @@ async fn leader_with_a_hung_disk_loses_leadership() {
 #[tokio::test]
 #[ignore = "needs the whole machine, and root for disk faults"]
 async fn acknowledged_data_survives_a_failed_flush() {
-    let ended = chaos(&["crash", "--rounds", "2", "--fault", "fail-flush"]).await;
-    if !skipped(&ended) {
-        let ended = ended.expect_code(0);
-        assert!(ended.stdout.contains("2 rounds"), "{ended:?}");
-    }
+    let ended = chaos(&["crash", "--rounds", "2", "--fault", "fail-flush"]).await.expect_well();
+    assert!(!ended.done() || ended.stdout.contains("2 rounds"), "{ended:?}");
 }
 
 #[tokio::test]
 #[ignore = "needs the whole machine, and root for disk faults"]
 async fn checker_catches_nodes_that_skip_flushes() {
     let ended = chaos(&["crash", "--rounds", "3", "--fault", "cut-all", "--inject", "no-flush"]).await;
-    if !skipped(&ended) {
-        let ended = ended.expect_code(1);
-        assert!(ended.stderr.contains("VIOLATION"), "{ended:?}");
+    if ended.stderr.contains("SKIPPED") {
+        ended.expect_well();
+        return;
     }
+    let ended = ended.expect_code(1);
+    assert!(ended.stderr.contains("VIOLATION"), "{ended:?}");
 }

@@ -6,8 +6,6 @@
 
 use std::path::PathBuf;
 
-use api_contract::client::Call;
-use http::Method;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -77,9 +75,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), RunError> {
 async fn amend(officers: &HttpClient, amendments: &[Value]) -> Result<(), RunError> {
     // Each event holds the reason, so a long one makes the history large.
     let body = json!({"reason": "x".repeat(2_000), "amendments": amendments});
-    let call = Call::new(Method::POST, "/api/v1/master/amendments").with_json(&body);
-    let call = call.and_then(|call| call.with_key(Uuid::new_v4())).map_err(harness)?;
-    officers.call::<Value>(&call).await.map(drop).map_err(violation)
+    operator::post::<Value>(officers, "/api/v1/master/amendments", &body).await.map(drop)
 }
 
 async fn write_long_history(officers: &HttpClient) -> Result<(), RunError> {

@@ -110,19 +110,8 @@ fn draw(record: &Record, name: &str, first: u64, count: u64, rng: &mut Rng) -> V
 }
 
 fn item(form: &Form) -> Result<BatchItem, RunError> {
-    let body = country::body(form.value)?;
-    Ok(BatchItem {
-        key: form.key.to_string(),
-        contest: country::CONTEST.to_owned(),
-        station: country::station(form.call.station),
-        if_revision: form.seen,
-        form: body.form,
-        confirm: body.confirm,
-        reason: body.reason,
-        attachments: body.attachments,
-        observed_at: body.observed_at,
-        count_kind: body.count_kind,
-    })
+    let item = country::batch_item(country::station(form.call.station), form.seen, form.value)?;
+    Ok(BatchItem { key: form.key.to_string(), ..item })
 }
 
 /// Records each form's outcome. A known outcome must not change.

@@ -2,6 +2,8 @@
 //!
 //! Invariant: each number maps to one form that passes every rule, and numbers below 7,168,000 map to distinct forms.
 
+use api_contract::dto::batch::BatchItem;
+use api_contract::dto::form::Form;
 use api_contract::dto::master::{RegionEntry, RegionsBody, StationEntry};
 use api_contract::dto::submission::TallyBody;
 use chaos_checkers::steps;
@@ -9,6 +11,8 @@ pub(super) use kit::country::CONTEST;
 use kit::country::VILLAGES;
 pub(super) use kit::form::OPTIONS;
 use kit::form::{self, ROLL};
+use sha2::{Digest as _, Sha256};
+use uuid::Uuid;
 
 use super::{RunError, harness};
 
@@ -81,13 +85,43 @@ pub(super) fn searches() -> Vec<(String, String)> {
 pub(super) fn regions(stations: u64) -> RegionsBody {
     let regions =
         NAMES.map(|(code, name)| RegionEntry { code: code.to_owned(), name: name.to_owned() }).into();
-    let entry = |number| StationEntry {
-        code: station(number),
-        kind: "home".to_owned(),
-        name: None,
-        registered: Some(ROLL),
-    };
-    RegionsBody { regions, stations: (0..stations).map(entry).collect() }
+    RegionsBody { regions, stations: (0..stations).map(station).map(station_entry).collect() }
+}
+
+/// The definition of an ordinary station.
+pub(super) fn station_entry(code: String) -> StationEntry {
+    StationEntry { code, kind: "home".to_owned(), name: None, registered: Some(ROLL) }
+}
+
+/// The definition of a region that is named after its code.
+pub(super) fn region_entry(code: String) -> RegionEntry {
+    RegionEntry { name: format!("WILAYAH {code}"), code }
+}
+
+/// Form `number` as an item of a batch, with a new idempotency key.
+pub(super) fn batch_item(station: String, if_revision: u32, number: u64) -> Result<BatchItem, RunError> {
+    let TallyBody { form, confirm, reason, attachments, observed_at, count_kind } = body(number)?;
+    let key = Uuid::new_v4().to_string();
+    let contest = CONTEST.to_owned();
+    Ok(BatchItem {
+        key,
+        contest,
+        station,
+        if_revision,
+        form,
+        confirm,
+        reason,
+        attachments,
+        observed_at,
+        count_kind,
+    })
+}
+
+/// The form's digest, as `docs/reference/log.md` defines it.
+pub(super) fn digest(form: &Form) -> Result<[u8; 32], RunError> {
+    let mut canonical = serde_json::to_value(form).map_err(harness)?;
+    canonical.sort_all_objects();
+    Ok(Sha256::digest(canonical.to_string()).into())
 }
 
 /// The votes on form `number`, in ballot order.
@@ -96,12 +130,12 @@ pub(super) fn votes(number: u64) -> [u64; 3] {
 }
 
 /// The votes on a form that a node returned, in ballot order.
-pub(super) fn votes_of(form: &api_contract::dto::form::Form) -> [u64; 3] {
+pub(super) fn votes_of(form: &Form) -> [u64; 3] {
     OPTIONS.map(|option| form.votes.of(option).unwrap_or_default())
 }
 
 /// Recovers the form number from a form that a node returned.
-pub(super) fn number_of(form: &api_contract::dto::form::Form) -> u64 {
+pub(super) fn number_of(form: &Form) -> u64 {
     let returned = form.ballots.as_ref().map_or(0, |ballots| u64::from(ballots.returned));
     votes_of(form)
         .into_iter()

@@ -53,7 +53,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, round_trip_ms: u64) -> Result<
     let round_trip = Duration::from_millis(round_trip_ms);
     let distance =
         Distance { round_trip, jitter: round_trip / JITTER_DIVISOR, loss_per_mille: plan.loss_percent * 10 };
-    let links = stage.fleet.links().ok_or_else(|| harness("the fleet has no proxies"))?;
+    let links = stage.fleet.links()?;
     for pair in [(0, 1), (0, 2), (1, 2)] {
         links.set_distance(pair, distance);
     }

@@ -5,10 +5,7 @@
 use chaos_checkers::Violation;
 use chaos_checkers::log::{self, Revisions, SignedCheckpoint};
 use kit::wait::{PATIENCE, poll_every};
-use serde_json::Value;
-use sha2::{Digest as _, Sha256};
 use tally::log::Entry;
-use tlog::tree::Hash;
 
 use super::fleet::Fleet;
 use super::log_files::{CHECKER, CHECKPOINT, PACE, covering, entries, file, observe};
@@ -16,20 +13,13 @@ use super::record::Record;
 use super::visitor::Visitor;
 use super::{RunError, country, harness, recount, violation};
 
-/// The digest of form `number`, as `docs/reference/log.md` defines it.
-fn digest(number: u64) -> Result<Hash, RunError> {
-    let mut form: Value = serde_json::to_value(country::body(number)?.form).map_err(harness)?;
-    form.sort_all_objects();
-    Ok(Sha256::digest(form.to_string()).into())
-}
-
 /// The revisions acknowledged up to a log index.
 fn acknowledged(record: &Record, through: u64) -> Result<Revisions, RunError> {
     let writes = record.acknowledged().into_iter().filter(|(_, write)| write.index <= through);
     writes
         .map(|((station, revision), write)| {
             let code = country::station(station).parse().map_err(harness)?;
-            Ok(((code, revision), (write.index, digest(write.value)?)))
+            Ok(((code, revision), (write.index, country::digest(&country::body(write.value)?.form)?)))
         })
         .collect()
 }

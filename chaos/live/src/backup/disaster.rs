@@ -14,13 +14,14 @@ use crate::{RunError, harness, print, violation};
 
 /// Kills a follower, waits for more writes, then destroys all other members. Returns the follower's position.
 pub(crate) async fn inject(fleet: &mut Fleet, record: &Record, writes: u64) -> Result<usize, RunError> {
-    let leader = fleet.require_leader().await?;
-    let members = fleet.members();
-    let survivor = members.iter().copied().find(|place| *place != leader);
-    let survivor = survivor.ok_or_else(|| harness("one node"))?;
+    let survivor = fleet.require_follower().await?;
     fleet.kill(survivor);
     progress(record, writes).await?;
-    members.into_iter().filter(|place| *place != survivor).try_for_each(|place| fleet.destroy(place))?;
+    fleet
+        .members()
+        .into_iter()
+        .filter(|place| *place != survivor)
+        .try_for_each(|place| fleet.destroy(place))?;
     Ok(survivor)
 }
 
@@ -46,9 +47,8 @@ pub(crate) async fn plan_and_apply(fleet: &mut Fleet, survivor: usize) -> Result
     let old = old.display().to_string();
     let mut plan = kit::command::rakit(fleet.rakit(), ["--json", "recover", "plan", &old]);
     let plan = operator::json(&mut plan, "a plan of recovery").await?;
-    let number = |key: &str| plan.get(key).and_then(Value::as_u64);
-    let kept = number("kept_through").ok_or_else(|| harness(format!("no kept_through in {plan}")))?;
-    if number("may_be_lost_after") != Some(kept) {
+    let kept = operator::number(&plan, "kept_through")?;
+    if plan["may_be_lost_after"] != kept {
         return Err(violation(format!("a majority is gone, and nothing may be lost: {plan}")));
     }
     let gone = plan.get("unreachable").and_then(Value::as_array).cloned().unwrap_or_default();

@@ -4,8 +4,6 @@
 //! hash for the backup's index must report the same hash as the backup. A second backup, taken from the restored
 //! cluster, must have the same content hash.
 
-use std::path::PathBuf;
-
 use serde_json::Value;
 
 use super::epoch::check;
@@ -16,8 +14,8 @@ use crate::{RunError, harness, print, violation};
 
 /// A backup that was taken and verified.
 pub(super) struct BackupCopy {
-    dir: PathBuf,
-    pub(super) index: u64,
+    dir: String,
+    index: u64,
     content_hash: String,
 }
 
@@ -26,20 +24,16 @@ fn text(answer: &Value, key: &str) -> Result<String, RunError> {
     value.map(str::to_owned).ok_or_else(|| harness(format!("no {key} in {answer}")))
 }
 
-async fn backed_up(fleet: &Fleet, name: &str) -> Result<(PathBuf, Value), RunError> {
-    let dir = fleet.folder().join(name);
-    let path = dir.display().to_string();
-    operator::json(&mut fleet.command(&["--json", "backup", &path]), "a backup").await?;
-    let mut verify = kit::command::rakit(fleet.rakit(), ["--json", "backup", "verify", &path]);
-    let verified = operator::json(&mut verify, "the verification of a backup").await?;
-    Ok((dir, verified))
+async fn backed_up(fleet: &Fleet) -> Result<(String, Value), RunError> {
+    let (dir, _) = fleet.back_up().await?;
+    let mut verify = kit::command::rakit(fleet.rakit(), ["--json", "backup", "verify", &dir]);
+    Ok((dir, operator::json(&mut verify, "the verification of a backup").await?))
 }
 
 /// Takes a backup while officers write, and verifies it.
 pub(super) async fn take(fleet: &Fleet) -> Result<BackupCopy, RunError> {
-    let (dir, verified) = backed_up(fleet, "backups").await?;
-    let index = verified.get("index").and_then(Value::as_u64);
-    let index = index.ok_or_else(|| harness(format!("no index in {verified}")))?;
+    let (dir, verified) = backed_up(fleet).await?;
+    let index = operator::number(&verified, "index")?;
     let hash = text(&verified, "state_hash")?;
     let mut hashes = 0;
     // A node keeps state hashes for only some indexes, so skip any node that returns no hash for this one.
@@ -60,17 +54,12 @@ pub(super) async fn take(fleet: &Fleet) -> Result<BackupCopy, RunError> {
 
 /// Restores the backup as a new cluster, which must have exactly the acknowledged writes up to the backup's index.
 pub(super) async fn restore(fleet: &Fleet, backup: &BackupCopy, record: &Record) -> Result<(), RunError> {
-    let target = fleet.folder().join("restored");
-    let (from, to) = (backup.dir.display().to_string(), target.display().to_string());
-    let port = fleet.second_cluster_port().to_string();
-    let args = ["--json", "restore", &from, "--cluster-dir", &to, "--base-port", &port];
-    let printed = operator::json(&mut kit::command::rakit(fleet.rakit(), args), "a restoration").await?;
+    let (restored, printed) = fleet.restore_beside(&backup.dir).await?;
     if text(&printed, "content_hash")? != backup.content_hash {
         return Err(violation(format!("the restored data differs from the backup: {printed}")));
     }
-    let restored = fleet.start_restored(&target, &printed.to_string()).await?;
     // Back up before signing in. A sign-in would change the account's state, so the content hashes would differ.
-    let (_, again) = backed_up(&restored, "backups").await?;
+    let (_, again) = backed_up(&restored).await?;
     if text(&again, "content_hash")? != backup.content_hash {
         return Err(violation(format!("the restored cluster differs from the backup: {again}")));
     }

@@ -1,9 +1,7 @@
 //! Fills a cluster with forms, one for each station of further districts. No other workload uses those stations.
 
-use api_contract::dto::batch::BatchItem;
-use api_contract::dto::master::{RegionEntry, RegionsBody, StationEntry};
+use api_contract::dto::master::RegionsBody;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use kit::form::ROLL;
 use uuid::Uuid;
 
 use crate::runner::Stage;
@@ -35,31 +33,10 @@ fn register(numbers: &[u64]) -> RegionsBody {
     let districts = numbers.iter().filter(|number| number.is_multiple_of(DISTRICT_STATIONS));
     let villages = numbers.iter().filter(|number| number.is_multiple_of(VILLAGE_STATIONS));
     let codes = districts.map(|number| district(*number)).chain(villages.map(|number| village(*number)));
-    let entry = |number: &u64| StationEntry {
-        code: station(*number),
-        kind: "home".to_owned(),
-        name: None,
-        registered: Some(ROLL),
-    };
     RegionsBody {
-        regions: codes.map(|code| RegionEntry { name: format!("WILAYAH {code}"), code }).collect(),
-        stations: numbers.iter().map(entry).collect(),
+        regions: codes.map(country::region_entry).collect(),
+        stations: numbers.iter().copied().map(station).map(country::station_entry).collect(),
     }
-}
-
-fn item(number: u64) -> Result<BatchItem, RunError> {
-    Ok(BatchItem {
-        key: Uuid::new_v4().hyphenated().to_string(),
-        contest: country::CONTEST.to_owned(),
-        station: station(number),
-        if_revision: 0,
-        form: country::body(number + 1)?.form,
-        confirm: Vec::new(),
-        reason: None,
-        attachments: Vec::new(),
-        observed_at: None,
-        count_kind: None,
-    })
 }
 
 pub(super) async fn fill(stage: &mut Stage<'_>, forms: u64) -> Result<(), RunError> {
@@ -69,7 +46,10 @@ pub(super) async fn fill(stage: &mut Stage<'_>, forms: u64) -> Result<(), RunErr
         let numbers: Vec<u64> = (first..forms.min(first + REQUEST_STATIONS)).collect();
         operator.define_regions(Uuid::new_v4(), &register(&numbers)).await.map_err(harness)?;
         let sent = stream::iter(numbers.chunks(BATCH_FORMS)).map(async |batch| {
-            let items = batch.iter().copied().map(item).collect::<Result<_, _>>()?;
+            let items = batch
+                .iter()
+                .map(|number| country::batch_item(station(*number), 0, number + 1))
+                .collect::<Result<_, _>>()?;
             batches::send_until_accepted(officers, items).await
         });
         sent.buffer_unordered(BATCHES_IN_FLIGHT).try_collect::<()>().await?;

@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 use super::{Plan, stored};
 use crate::fleet::{Fleet, NODES};
-use crate::operator::COMMAND_MAX;
+use crate::operator::{self, COMMAND_MAX};
 use crate::runner::Stage;
 use crate::transport::PATIENCE;
 use crate::{RunError, checks, country, harness, officers, print, violation};
@@ -51,7 +51,7 @@ pub(super) async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), RunEr
     answer.map_err(|error| violation(format!("the restored cluster accepts no forms: {error}")))?;
     let back_ms = began.elapsed().as_millis();
 
-    let number = |key: &str| restored[key].as_u64().ok_or_else(|| harness(format!("no {key} in {restored}")));
+    let number = |key: &str| operator::number(&restored, key);
     let (index, forms) = (number("index")?, number("forms")?);
     let kept = checks::exact_writes(&stage.fleet, stage.record, 0, index).await?;
     checks::equal_states(&stage.fleet).await?;

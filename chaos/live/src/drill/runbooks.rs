@@ -14,7 +14,7 @@ use crate::backup::disaster;
 use crate::fleet::{Fleet, sign_in};
 use crate::runner::{Load, Stage};
 use crate::window::progress;
-use crate::{RunError, checks, harness, log_checks, operator, require, scenario, violation};
+use crate::{RunError, checks, harness, log_checks, require, scenario, violation};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Runbook {
@@ -107,16 +107,14 @@ async fn recover(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Resul
 
 /// Follows `backup.md` and `restore.md` in `docs/operating`. The backup has no photos.
 async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Result<(), RunError> {
-    let backups = stage.fleet.folder().join("backups").display().to_string();
     let script = async |stage: &mut Stage<'_>| {
         progress(stage.record, plan.writes).await?;
-        let backup =
-            operator::json(&mut stage.fleet.command(&["--json", "backup", &backups]), "a backup").await?;
+        let backup = stage.fleet.back_up().await?;
         progress(stage.record, plan.writes).await?;
         stage.fleet.members().into_iter().try_for_each(|place| stage.fleet.destroy(place))?;
-        backup.get("index").and_then(Value::as_u64).ok_or_else(|| harness(format!("no index in {backup}")))
+        Ok(backup)
     };
-    let kept = stage.under_load(Load::Abandoned, 0, script).await?;
+    let (backups, kept) = stage.under_load(Load::Abandoned, 0, script).await?;
     if !plan.bucket {
         users.lose_all_photos();
     }

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use kit::links::{Distance, LinkCondition, Links};
+use kit::links::{Distance, LinkCondition};
 use kit::node::Guest;
 use kit::wait::{PATIENCE, poll, poll_every};
 use serde_json::Value;
@@ -15,7 +15,7 @@ use crate::fleet::Fleet;
 use crate::officers::OFFICERS;
 use crate::runner::{Load, Stage};
 use crate::window::{Window, progress};
-use crate::{RunError, harness, say, violation};
+use crate::{RunError, say, violation};
 
 pub(super) const VOTERS: usize = 5;
 /// The sites, the preferred one first.
@@ -87,7 +87,7 @@ impl Sites {
                 let others = fleet.members().into_iter().filter(|place| !lost.contains(place));
                 let pairs =
                     others.flat_map(|other| lost.iter().flat_map(move |own| [(*own, other), (other, *own)]));
-                links(fleet)?.set(pairs, LinkCondition { cut: true, ..LinkCondition::default() });
+                fleet.links()?.set(pairs, LinkCondition { cut: true, ..LinkCondition::default() });
                 sleep(CUT_MIN).await;
             }
         }
@@ -96,7 +96,7 @@ impl Sites {
         let gap = window.close().gap;
         match fault {
             SiteFault::Destroyed => self.rebuild(fleet, site).await?,
-            SiteFault::CutOff => links(fleet)?.heal(),
+            SiteFault::CutOff => fleet.links()?.heal(),
         }
         let returned = self.preferred_leads(fleet, site).await?;
         progress(record, writes).await?;
@@ -122,7 +122,7 @@ impl Sites {
         for (other_site, others) in self.0.iter().enumerate().filter(|(other_site, _)| *other_site != site) {
             let distance = if site.max(other_site) == 2 { FAR } else { NEAR };
             for other in others {
-                links(fleet)?.set_distance((place, *other), distance);
+                fleet.links()?.set_distance((place, *other), distance);
             }
         }
         Ok(())
@@ -140,10 +140,6 @@ impl Sites {
         let late = || violation(format!("the preferred site does not lead after {} s", RETURN_MAX.as_secs()));
         poll_every(Duration::from_millis(50), RETURN_MAX, leads).await.ok_or_else(late)
     }
-}
-
-fn links(fleet: &Fleet) -> Result<&Links, RunError> {
-    fleet.links().ok_or_else(|| harness("the fleet has no proxies"))
 }
 
 async fn set_site(fleet: &Fleet, place: usize, site: usize) -> Result<(), RunError> {

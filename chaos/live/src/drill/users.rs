@@ -11,29 +11,31 @@ use std::time::UNIX_EPOCH;
 
 use api_contract::dto::form::Votes;
 use api_contract::dto::stations::TallyPage;
-use api_contract::dto::text::time;
-use http::Method;
+use jiff::Timestamp;
 use kit::node::{ADMIN, Guest, PASSWORD};
 use kit::wait::{PATIENCE, poll};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
-use tally::ids::{LogTime, hex};
+use tally::ids::hex;
 use uuid::Uuid;
 
-use super::phone::{Phone, Sheet, call};
+use super::phone::{Phone, Sheet};
 use crate::fleet::Fleet;
+use crate::log::outsiders::Witness;
 use crate::runner::Stage;
+use crate::sms::channels::Provider;
 use crate::sms::gateway::Gateway;
 use crate::{RunError, country, harness, officers, operator, require, say, violation};
 
 /// Number of stations in the sample country. The background load writes only to the first few hundred.
 pub(super) const STATIONS: u64 = 600;
 const GATEWAY: &str = "gerbang";
-const PROVIDER_TOKEN: &str = "token-of-the-provider";
+const PHONE: u64 = 34_567_890;
 
 pub(super) struct Users {
     sheet: Sheet,
     phone: Phone,
+    witness: Witness,
     /// Printed credentials of officers who have not signed in yet.
     unused: Vec<Sheet>,
     /// Stations that have no form yet. The background load never writes to them.
@@ -84,26 +86,12 @@ async fn as_admin(fleet: &Fleet, args: &[&str]) -> Result<(), RunError> {
     operator::succeed(&mut command, &args.join(" ")).await.map(drop)
 }
 
-fn witness(fleet: &Fleet) -> tokio::process::Command {
-    let mut command = kit::command::rakit(fleet.rakit(), ["witness", "--name", "saksi.example", "--state"]);
-    command.arg(fleet.folder().join("witness.json"));
-    command
-}
-
-fn http(fleet: &Fleet) -> Result<reqwest::Client, RunError> {
-    let authority = std::fs::read(fleet.authority()).map_err(harness)?;
-    kit::tls::trusting(&authority).map_err(harness)?.timeout(PATIENCE).build().map_err(harness)
-}
-
-/// Posts an SMS to the gateway as an SMS provider would, and retries until the gateway answers.
-async fn deliver(fleet: &Fleet, text: &str, sent_at: u64) -> Result<String, RunError> {
-    let (http, url) = (http(fleet)?, format!("http://127.0.0.1:{}/sms", fleet.spare_port()));
-    let body = json!({"id": Uuid::new_v4().to_string(), "from": "+6281234567890", "text": text, "sent_at": time(LogTime(sent_at))});
-    let answer = async || {
-        let response = http.post(&url).bearer_auth(PROVIDER_TOKEN).json(&body).send().await.ok()?;
-        Some(response.json::<Value>().await.ok()?.get("answer")?.as_str()?.to_owned())
-    };
-    poll(PATIENCE, answer).await.ok_or_else(|| violation("an SMS gets no answer"))
+/// Posts an SMS to the gateway until the gateway answers it.
+async fn deliver(provider: &Provider, text: &str, sent_ms: u64) -> Result<String, RunError> {
+    let id = Uuid::new_v4().to_string();
+    let sent_at = Timestamp::from_millisecond(sent_ms.cast_signed()).map_err(harness)?;
+    let answer = poll(PATIENCE, async || provider.post(&id, PHONE, text, sent_at).await.transpose()).await;
+    answer.ok_or_else(|| violation("an SMS gets no answer"))?
 }
 
 impl Users {
@@ -111,15 +99,14 @@ impl Users {
     pub(super) async fn prepare(stage: &mut Stage<'_>, runbooks: usize) -> Result<Self, RunError> {
         let Stage { fleet, officers: admin, record, .. } = stage;
         let gateway = json!({"username": GATEWAY, "password": PASSWORD, "role": "sms_gateway", "scope": "0"});
-        call(admin, Method::POST, "/api/v1/master/accounts", Some(&json!({"accounts": [gateway]}))).await?;
+        operator::post::<Value>(admin, "/api/v1/master/accounts", &json!({"accounts": [gateway]})).await?;
         let mut unused = Vec::new();
         for number in 0..=runbooks {
             unused.push(Sheet::issue(admin, format!("kpps.{number}")).await?);
         }
         let sheet = Sheet::issue(admin, "kpps".to_owned()).await?;
         let phone = sheet.sign_in(&fleet.officers(0)).await?;
-        let key = operator::succeed(witness(fleet).arg("--print-key"), "a witness's key").await?.stdout;
-        operator::succeed(&mut fleet.command(&["witnesses", "add", key.trim()]), "a registration").await?;
+        let witness = Witness::register(fleet, "saksi.example").await?;
 
         as_admin(fleet, &["rehearsal", "begin"]).await?;
         let practice = (country::station(officers::STATIONS), now_ms());
@@ -138,6 +125,7 @@ impl Users {
         let mut users = Self {
             sheet,
             phone,
+            witness,
             unused,
             stations,
             reported,
@@ -199,22 +187,16 @@ impl Users {
     /// Each officer sends a form. Returns the number of violations.
     pub(super) async fn send_forms(&mut self, stage: &Stage<'_>) -> Result<u64, RunError> {
         let fleet = &stage.fleet;
-        let token = fleet.folder().join("provider.token");
-        kit::write_file(&token, PROVIDER_TOKEN).map_err(harness)?;
-        let listen = format!("127.0.0.1:{}", fleet.spare_port());
+        let provider = Provider::create(fleet, fleet.spare_port())?;
         // Restart the gateway with the nodes' new addresses, as an operator would. It keeps its account and journal.
-        let gateway = Gateway::start(
-            fleet,
-            GATEWAY,
-            &["--listen".into(), listen.into(), "--token-file".into(), token.into()],
-        )?;
+        let gateway = Gateway::start(fleet, GATEWAY, &provider.flags())?;
         let (by_app, typed) = (self.next_station()?, self.next_station()?);
-        let late = deliver(fleet, &self.sheet.typed(&self.practice.0), self.practice.1).await?;
+        let late = deliver(&provider, &self.sheet.typed(&self.practice.0), self.practice.1).await?;
         let results = [
             ("a phone that is signed in", self.report(stage, false).await),
             ("an officer with an unused sheet", self.report(stage, true).await),
-            ("the app's SMS", self.send(fleet, &self.phone.message(&by_app, now_ms())?, by_app).await),
-            ("a typed SMS", self.send(fleet, &self.sheet.typed(&typed), typed).await),
+            ("the app's SMS", self.send(&provider, &self.phone.message(&by_app, now_ms())?, by_app).await),
+            ("a typed SMS", self.send(&provider, &self.sheet.typed(&typed), typed).await),
             ("a late practice SMS", require(late.starts_with("DITOLAK"), || late.clone())),
             ("the gateway", gateway.stop().await),
         ];
@@ -238,8 +220,8 @@ impl Users {
         Ok(())
     }
 
-    async fn send(&mut self, fleet: &Fleet, text: &str, station: String) -> Result<(), RunError> {
-        let answer = deliver(fleet, text, now_ms()).await?;
+    async fn send(&mut self, provider: &Provider, text: &str, station: String) -> Result<(), RunError> {
+        let answer = deliver(provider, text, now_ms()).await?;
         require(answer.starts_with("DITERIMA"), || answer.clone())?;
         self.reported.push(station);
         Ok(())
@@ -252,14 +234,17 @@ impl Users {
         let edge = &fleet.spec(self.edge.ok_or_else(|| harness("no edge"))?)?.public;
         let results = [
             ("a reader", self.read(fleet).await),
-            ("the witness or the verifier", audit(fleet, edge, !self.announced.is_empty()).await),
+            (
+                "the witness or the verifier",
+                audit(fleet, &self.witness, edge, !self.announced.is_empty()).await,
+            ),
             ("the operator", self.count_lost_photos(fleet).await),
         ];
         report_violations(results)
     }
 
     async fn read(&self, fleet: &Fleet) -> Result<(), RunError> {
-        let http = http(fleet)?;
+        let http = fleet.http(PATIENCE)?;
         for place in fleet.members() {
             let (base, id) = (&fleet.spec(place)?.public, fleet.id(place));
             let get = async |path: String| {
@@ -307,8 +292,8 @@ impl Users {
 
 /// Fetches the transparency log's current key list from the leader. With these keys, the witness must cosign the log
 /// that the edge serves, and the verifier must accept that log.
-async fn audit(fleet: &Fleet, edge: &str, is_new_log: bool) -> Result<(), RunError> {
-    let (http, keys) = (http(fleet)?, fleet.folder().join("keys"));
+async fn audit(fleet: &Fleet, witness: &Witness, edge: &str, is_new_log: bool) -> Result<(), RunError> {
+    let (http, keys) = (fleet.http(PATIENCE)?, fleet.folder().join("keys"));
     let voter = fleet.spec(fleet.require_leader().await?)?;
     let mut last = Ok(());
     // Retry, because the key list is updated with a short delay after a change of voters.
@@ -316,7 +301,7 @@ async fn audit(fleet: &Fleet, edge: &str, is_new_log: bool) -> Result<(), RunErr
         let published =
             http.get(format!("{}/log/keys", voter.public)).send().await.ok()?.text().await.ok()?;
         kit::write_file(&keys, &published).ok()?;
-        let mut round = witness(fleet);
+        let mut round = witness.command(fleet);
         round
             .args(["--once", "--url", edge, "--officer", &voter.officer])
             .args(is_new_log.then_some("--accept-new-log"));

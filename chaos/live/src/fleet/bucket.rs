@@ -3,14 +3,13 @@
 use kit::seaweed::Seaweed;
 
 use super::Fleet;
-use crate::{RunError, harness, operator};
+use crate::{RunError, harness};
 
 impl Fleet {
     /// Moves the photos to the bucket of `store`. The nodes must have started with its settings.
     pub(crate) async fn use_bucket(&mut self, store: Seaweed) -> Result<(), RunError> {
         self.store = Some(store);
-        let mut command = self.command(&["attachments", "move", "--to", "bucket"]);
-        operator::succeed(&mut command, "a move to the bucket").await.map(drop)
+        self.order(&["attachments", "move", "--to", "bucket"]).await
     }
 
     pub(crate) fn store(&mut self) -> Result<&mut Seaweed, RunError> {

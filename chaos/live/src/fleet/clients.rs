@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
+use std::time::Duration;
 
 use api_contract::client::ClientSettings;
 use kit::links::Links;
@@ -11,10 +12,10 @@ use kit::ports;
 
 use super::node::Node;
 use super::{Fleet, settings_of, setup};
-use crate::RunError;
 use crate::hosts::Hosts;
 use crate::transport::HttpClient;
 use crate::visitor::Visitor;
+use crate::{RunError, harness};
 
 /// A node to poll: its ID, its PID, and a public and an operator client. Both clients have a short deadline.
 pub(crate) struct NodeProbe {
@@ -68,9 +69,15 @@ impl Fleet {
             .collect()
     }
 
-    /// The peer proxies, if the fleet has them.
-    pub(crate) const fn links(&self) -> Option<&Links> {
-        self.links.as_ref()
+    /// The peer proxies. Fails if the fleet has none.
+    pub(crate) fn links(&self) -> Result<&Links, RunError> {
+        self.links.as_ref().ok_or_else(|| harness("the fleet has no proxies"))
+    }
+
+    /// A plain HTTP client that trusts the cluster, with connections of its own.
+    pub(crate) fn http(&self, timeout: Duration) -> Result<reqwest::Client, RunError> {
+        let authority = std::fs::read(self.authority()).map_err(harness)?;
+        kit::tls::trusting(&authority).map_err(harness)?.timeout(timeout).build().map_err(harness)
     }
 
     /// The network namespaces, if the fleet has them.

@@ -1,10 +1,10 @@
-//! Destroys nodes, and replaces a destroyed cluster by one restored from a backup.
+//! Takes backups, destroys nodes, and restores a cluster from a backup.
 
 use kit::ports;
 use kit::wait::{PATIENCE, poll};
 use serde_json::Value;
 
-use super::Fleet;
+use super::{Fleet, NODES};
 use crate::{RunError, harness, operator, violation};
 
 impl Fleet {
@@ -26,11 +26,29 @@ impl Fleet {
         std::fs::remove_dir_all(self.data_of(place)?).map_err(harness)
     }
 
+    /// Takes a backup. Returns its directory and its log index.
+    pub(crate) async fn back_up(&self) -> Result<(String, u64), RunError> {
+        let backups = self.folder().join("backups").display().to_string();
+        let taken = operator::json(&mut self.command(&["--json", "backup", &backups]), "a backup").await?;
+        Ok((backups, operator::number(&taken, "index")?))
+    }
+
+    /// Restores a backup as a second cluster and starts it. Also returns the JSON output of `rakit restore`.
+    pub(crate) async fn restore_beside(&self, backups: &str) -> Result<(Self, Value), RunError> {
+        let folder = tempfile::tempdir_in(self.folder()).map_err(harness)?;
+        let made = self.folder().join("made");
+        let mut fleet = Self::empty(folder, &made, self.second_cluster_port(), &self.rakit, &self.overrides)?;
+        let printed = fleet.restore(backups, NODES).await?;
+        Ok((fleet, printed))
+    }
+
     /// Runs `rakit restore`, appends the restored nodes to the fleet and starts them. Returns the command's JSON
     /// output. Call after all members are destroyed.
     pub(crate) async fn restore(&mut self, backups: &str, nodes: usize) -> Result<Value, RunError> {
         let made = self.folder().join("made");
-        std::fs::rename(&made, made.with_extension("old")).map_err(harness)?;
+        if made.exists() {
+            std::fs::rename(&made, made.with_extension("old")).map_err(harness)?;
+        }
         let places: Vec<usize> = (self.nodes.len()..).take(nodes).collect();
         let [port, ..] = ports::of(self.base_port, self.nodes.len());
         let args =

@@ -80,24 +80,13 @@ impl Fleet {
         };
         disks.resize_with(blueprint.nodes, || None);
         let preload = blueprint.bug.map(|bug| bug.library(folder.path())).transpose()?;
-        let authority = std::fs::read(folder.path().join("made/ca/ca.pem")).map_err(harness)?;
-        let transport = Arc::new(HttpTransport::new(&authority)?);
-        let (rakit, overrides) = (blueprint.rakit.clone(), blueprint.overrides.clone());
         let proxies = (0..blueprint.nodes + blueprint.guests).map(|place| LinkProxy::of(base_port, place));
         let links = blueprint.links.then(|| Links::open(proxies)).transpose().map_err(harness)?;
         let namespaces: Vec<String> =
             hosts.iter().flat_map(|hosts| (0..blueprint.nodes).map(|place| hosts.space(place))).collect();
-        let mut fleet = Self {
-            nodes: Vec::new(),
-            links,
-            hosts,
-            store: None,
-            transport,
-            base_port,
-            overrides,
-            rakit,
-            folder,
-        };
+        let mut fleet = Self::empty(folder, &directory, base_port, &blueprint.rakit, &blueprint.overrides)?;
+        fleet.links = links;
+        fleet.hosts = hosts;
         for (place, (spec, disk)) in specs.into_iter().zip(disks).enumerate() {
             let node = fleet.add("node", spec);
             blueprint.founder(place).clone_into(&mut node.spec.program);
@@ -119,6 +108,28 @@ impl Fleet {
         fleet.wait_founded().await?;
         fleet.found(&officers, blueprint.stations).await?;
         Ok((fleet, officers, skipped))
+    }
+
+    /// A fleet without nodes, whose clients trust the authority in `directory`.
+    fn empty(
+        folder: TempDir,
+        directory: &Path,
+        base_port: u16,
+        rakit: &Path,
+        overrides: &[(String, String)],
+    ) -> Result<Self, RunError> {
+        let authority = std::fs::read(directory.join("ca/ca.pem")).map_err(harness)?;
+        Ok(Self {
+            nodes: Vec::new(),
+            links: None,
+            hosts: None,
+            store: None,
+            transport: Arc::new(HttpTransport::new(&authority)?),
+            base_port,
+            overrides: overrides.to_vec(),
+            rakit: rakit.to_owned(),
+            folder,
+        })
     }
 
     /// Adds a node without starting it. Its log file is outside its directory, so that a power loss drops no lines.
@@ -248,6 +259,12 @@ impl Fleet {
         self.leader().await.ok_or_else(|| harness("there is no leader"))
     }
 
+    /// The first member that is not the leader.
+    pub(super) async fn require_follower(&self) -> Result<usize, RunError> {
+        let leader = self.require_leader().await?;
+        self.members().into_iter().find(|place| *place != leader).ok_or_else(|| harness("one node"))
+    }
+
     /// Transfers leadership to any other voter.
     pub(super) async fn transfer_leadership(&self) -> Result<(), RunError> {
         let operator = self.operators().next().ok_or_else(|| harness("no nodes"))?;
@@ -338,24 +355,6 @@ impl Fleet {
         self.base_port + setup::SECOND_CLUSTER_OFFSET
     }
 
-    /// Starts the cluster that `rakit restore` created in `directory`; `printed` is that command's output.
-    pub(super) async fn start_restored(&self, directory: &Path, printed: &str) -> Result<Self, RunError> {
-        let folder = tempfile::tempdir_in(self.folder.path()).map_err(harness)?;
-        let authority = std::fs::read(directory.join("ca/ca.pem")).map_err(harness)?;
-        let transport = Arc::new(HttpTransport::new(&authority)?);
-        let (rakit, overrides, base_port) =
-            (self.rakit.clone(), self.overrides.clone(), self.second_cluster_port());
-        let (links, hosts, store) = (None, None, None);
-        let mut fleet =
-            Self { nodes: Vec::new(), links, hosts, store, transport, base_port, overrides, rakit, folder };
-        for spec in kit::node::parse(&self.rakit, printed).map_err(harness)? {
-            fleet.add("restored", spec);
-        }
-        let every: Vec<usize> = (0..NODES).collect();
-        fleet.start(&every).await?;
-        Ok(fleet)
-    }
-
     /// Builds an operator command. Commands that contact the cluster get the addresses of all running members.
     pub(super) fn command(&self, args: &[&str]) -> tokio::process::Command {
         self.command_at(args, |node| node.process.is_some())
@@ -377,6 +376,11 @@ impl Fleet {
     /// Runs an operator command and waits for it to exit.
     pub(super) async fn run_command(&self, args: &[&str]) -> Result<CommandOutput, RunError> {
         operator::run(&mut self.command(args)).await
+    }
+
+    /// Runs an operator command that must succeed.
+    pub(super) async fn order(&self, args: &[&str]) -> Result<(), RunError> {
+        operator::succeed(&mut self.command(args), &format!("`rakit {}`", args.join(" "))).await.map(drop)
     }
 
     /// Keeps the directory for inspection and returns its path.

@@ -56,10 +56,7 @@ pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts
 
 pub(super) async fn restored_backup(stage: &Stage<'_>, history: &History) -> Verdicts {
     let (fleet, (backup, index)) = (&stage.fleet, &history.backup);
-    let (target, port) = (fleet.folder().join("restored"), fleet.second_cluster_port().to_string());
-    let mut restore = kit::command::rakit(fleet.rakit(), ["--json", "restore", backup, "--base-port", &port]);
-    let printed = operator::json(restore.arg("--cluster-dir").arg(&target), "a restoration").await?;
-    let restored = fleet.start_restored(&target, &printed.to_string()).await?;
+    let (restored, _) = fleet.restore_beside(backup).await?;
     log_checks::succeeds(&restored, stage.record, *index).await?;
 
     let url = &restored.spec(0)?.public;

@@ -7,7 +7,7 @@ mod forgery;
 mod history;
 mod lies;
 mod mirror;
-mod outsiders;
+pub(super) mod outsiders;
 
 use clap::ValueEnum;
 use tokio::time::Instant;
@@ -17,7 +17,7 @@ use self::outsiders::Witness;
 use super::bugs::InjectedBug;
 use super::fleet::Blueprint;
 use super::runner::{self, Stage};
-use super::{CommonArguments, RunError, operator, print, say};
+use super::{CommonArguments, RunError, print, say};
 
 /// A bug to inject. A run injects the bugs in the order listed here.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
@@ -91,9 +91,7 @@ async fn prepare(stage: &mut Stage<'_>) -> Result<History, RunError> {
     let current = Witness::register(&stage.fleet, "kampus.example").await?;
     let early = grow(stage, WRITES_EARLY).await?;
     behind.cosigns(&stage.fleet).await?;
-    let folder = stage.fleet.folder().join("backups").display().to_string();
-    operator::json(&mut stage.fleet.command(&["--json", "backup", &folder]), "a backup").await?;
-    let backup = (folder, stage.record.index());
+    let backup = (stage.fleet.back_up().await?.0, stage.record.index());
     let late = grow(stage, WRITES_LATER).await?;
     current.cosigns(&stage.fleet).await?;
     outsiders::verified(&stage.fleet, &stage.fleet.spec(0)?.public).await?;

@@ -14,7 +14,7 @@ use crate::{RunError, harness, operator, violation};
 const FAULT: i32 = 3;
 
 /// A transparency log witness. Each round of checks runs it as a new process.
-pub(super) struct Witness {
+pub(crate) struct Witness {
     pub(super) name: &'static str,
     state: PathBuf,
     pub(super) environment: Vec<(String, String)>,
@@ -56,12 +56,12 @@ pub(super) async fn rejected(fleet: &Fleet, url: &str, kind: &str) -> Result<Str
 
 impl Witness {
     /// Creates a witness key and registers it with the cluster.
-    pub(super) async fn register(fleet: &Fleet, name: &'static str) -> Result<Self, RunError> {
+    pub(crate) async fn register(fleet: &Fleet, name: &'static str) -> Result<Self, RunError> {
         let witness =
             Self { name, state: fleet.folder().join(format!("{name}.json")), environment: Vec::new() };
         let key =
             operator::succeed(witness.command(fleet).arg("--print-key"), "a witness's key").await?.stdout;
-        operator::succeed(&mut fleet.command(&["witnesses", "add", key.trim()]), "a registration").await?;
+        fleet.order(&["witnesses", "add", key.trim()]).await?;
         Ok(witness)
     }
 
@@ -74,7 +74,7 @@ impl Witness {
         Ok(Self { name: self.name, state, environment: self.environment.clone() })
     }
 
-    fn command(&self, fleet: &Fleet) -> Command {
+    pub(crate) fn command(&self, fleet: &Fleet) -> Command {
         let mut command = kit::command::rakit(fleet.rakit(), ["witness", "--name", self.name, "--state"]);
         command.arg(&self.state).envs(self.environment.clone());
         command

@@ -78,7 +78,7 @@ fn share(round: u32) -> Option<u32> {
 /// Promotes or removes the node, with no fault injected. Returns the command's duration.
 async fn change(stage: &mut MembersRun<'_>, verb: &str, place: usize, id: u64) -> Result<Duration, RunError> {
     let began = Instant::now();
-    stage.order(&["node", verb, &id.to_string()]).await?;
+    stage.fleet.order(&["node", verb, &id.to_string()]).await?;
     let took = began.elapsed();
     settle(stage, verb, place, id).await?;
     Ok(took)

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use crate::fleet::Fleet;
 use crate::record::Record;
 use crate::window::{Window, WriteFigures, progress};
-use crate::{CommonArguments, RunError, operator, print, require, say, violation};
+use crate::{CommonArguments, RunError, print, require, say, violation};
 
 /// Number of acknowledged writes to wait for before and after each change.
 const AROUND: u64 = 20;
@@ -62,7 +62,8 @@ impl MembersRun<'_> {
         progress(self.record, AROUND).await?;
         let WriteFigures { writes, retries, slowest, gap, .. } = window.close();
         print(&format!(
-            "{what:44} {writes:6} writes, none failed; {retries:3} first attempts went to another node; slowest {:5} ms, longest gap {:5} ms",
+            "{what:44} {writes:6} writes, none failed; {retries:3} first attempts went to another node; slowest {:5} ms, \
+             longest gap {:5} ms",
             slowest.as_millis(),
             gap.as_millis()
         ));
@@ -87,22 +88,23 @@ impl MembersRun<'_> {
         Ok(nodes.into_iter().map(|node| (node.id, node.role.name().to_owned())).collect())
     }
 
-    /// Runs a command that must succeed.
-    pub(super) async fn order(&self, args: &[&str]) -> Result<(), RunError> {
-        operator::succeed(&mut self.fleet.command(args), &format!("`rakit {}`", args.join(" ")))
-            .await
-            .map(drop)
+    /// Runs a command that must succeed, and repeats it. The repetition must change nothing.
+    pub(super) async fn order_twice(&self, args: &[&str]) -> Result<(), RunError> {
+        self.fleet.order(args).await?;
+        let before = self.roster().await?;
+        self.fleet.order(args).await?;
+        unchanged(&format!("`rakit {}` repeated", args.join(" ")), self, &before).await
     }
 
-    /// Repeats a command until it succeeds, as an operator does after an interruption. Returns the number of tries.
-    pub(super) async fn retry(&self, args: &[&str]) -> Result<u32, RunError> {
+    /// Repeats a command until it succeeds, as an operator does after an interruption.
+    pub(super) async fn retry(&self, args: &[&str]) -> Result<(), RunError> {
         let began = Instant::now();
         let mut times: u32 = 0;
         loop {
             let ended = self.fleet.run_command(args).await?;
             times += 1;
             if ended.done() {
-                return Ok(times);
+                return Ok(());
             }
             // Retry only on exit code 4 (try again later).
             if ended.code != 4 || began.elapsed() > PATIENCE {
@@ -128,10 +130,7 @@ impl MembersRun<'_> {
         let line = ended.reason().lines().last().unwrap_or_default().to_owned();
         require(!ended.done(), || format!("{what}: it was carried out"))?;
         require(line.contains(why), || format!("{what}: refused without \"{why}\": {}", ended.reason()))?;
-        let after = self.roster().await?;
-        require(after == *before, || {
-            format!("{what}: refused, but the members were {before:?}, are {after:?}")
-        })?;
+        unchanged(&format!("{what}: refused"), self, before).await?;
         say(&format!("refused, {what}: {line}"));
         self.counts.refused += 1;
         Ok(())
@@ -161,11 +160,11 @@ pub(super) async fn voter(stage: &MembersRun<'_>, id: u64) -> Result<(), RunErro
 /// Removes a node from the cluster and leaves its process running.
 pub(super) async fn remove(stage: &mut MembersRun<'_>, place: usize) -> Result<(), RunError> {
     let id = stage.fleet.id(place);
-    stage.order(&["node", "remove", &id.to_string()]).await?;
+    stage.fleet.order(&["node", "remove", &id.to_string()]).await?;
     stage.fleet.set_member(place, false);
     // Repeating the command changes nothing.
     let before = stage.roster().await?;
-    stage.order(&["node", "remove", &id.to_string()]).await?;
+    stage.fleet.order(&["node", "remove", &id.to_string()]).await?;
     require(!before.contains_key(&id), || format!("node {id} was removed and is a member: {before:?}"))?;
     unchanged("a removal repeated", stage, &before).await
 }

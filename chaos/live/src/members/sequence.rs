@@ -4,7 +4,7 @@
 
 use kit::node::Guest;
 
-use super::run::{MembersRun, Plan, remove, unchanged, voter};
+use super::run::{MembersRun, Plan, remove, voter};
 use super::{interrupted, strangers, wrong};
 use crate::doctor::run as run_tool;
 use crate::{RunError, harness, operator};
@@ -30,11 +30,7 @@ async fn grow(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     for what in ["three to four", "four to five"] {
         let step = stage.measured(what, async |stage| {
             let (_, id) = stage.fleet.join_and_start(&Guest::default()).await?;
-            stage.order(&["node", "promote", &id.to_string()]).await?;
-            // Repeating the command changes nothing.
-            let before = stage.roster().await?;
-            stage.order(&["node", "promote", &id.to_string()]).await?;
-            unchanged("a promotion repeated", stage, &before).await?;
+            stage.order_twice(&["node", "promote", &id.to_string()]).await?;
             voter(stage, id).await
         });
         step.await?;
@@ -47,10 +43,11 @@ async fn grow(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
 async fn shrink(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     for (what, leads) in [("five to four, the leader goes", true), ("four to three", false)] {
         let removed = stage.measured(what, async |stage| {
-            let leader = stage.fleet.require_leader().await?;
-            let members = stage.fleet.members();
-            let other = members.iter().copied().find(|place| *place != leader);
-            let place = if leads { leader } else { other.ok_or_else(|| harness("one node"))? };
+            let place = if leads {
+                stage.fleet.require_leader().await?
+            } else {
+                stage.fleet.require_follower().await?
+            };
             remove(stage, place).await?;
             Ok(place)
         });
@@ -68,17 +65,12 @@ async fn shrink(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
 /// Replaces a dead voter by a new node in one change, then restarts the dead node.
 async fn replace_dead(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let dead = stage.measured("a dead voter is replaced", async |stage| {
-        let leader = stage.fleet.require_leader().await?;
-        let dead = stage.fleet.members().into_iter().find(|place| *place != leader);
-        let dead = dead.ok_or_else(|| harness("one node"))?;
+        let dead = stage.fleet.require_follower().await?;
         stage.fleet.kill(dead);
         let (_, id) = stage.fleet.join_and_start(&Guest::default()).await?;
         let old = stage.fleet.id(dead);
-        stage.order(&["node", "replace", &old.to_string(), &id.to_string()]).await?;
+        stage.order_twice(&["node", "replace", &old.to_string(), &id.to_string()]).await?;
         stage.fleet.set_member(dead, false);
-        let before = stage.roster().await?;
-        stage.order(&["node", "replace", &old.to_string(), &id.to_string()]).await?;
-        unchanged("a replacement repeated", stage, &before).await?;
         voter(stage, id).await?;
         Ok(dead)
     });
@@ -110,7 +102,7 @@ async fn promote_edge(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
         run_tool("cp", &["-a", &format!("{}/.", made.display()), &tls.display().to_string()])
             .map_err(harness)?;
         stage.fleet.start(&[place]).await?;
-        stage.order(&["node", "promote", &number]).await?;
+        stage.fleet.order(&["node", "promote", &number]).await?;
         voter(stage, id).await?;
         remove(stage, other).await?;
         stage.fleet.kill(other);

@@ -110,7 +110,7 @@ pub(super) async fn try_invalid_joins(stage: &mut MembersRun<'_>, short: bool) -
     let other = foreign.join("made/node-1/data");
     run_tool("cp", &["-a", &other.display().to_string(), &data.display().to_string()]).map_err(harness)?;
     ends(stage, place, "another cluster's data").await?;
-    stage.order(&["node", "remove", &id.to_string()]).await
+    stage.fleet.order(&["node", "remove", &id.to_string()]).await
 }
 
 fn set(invitation: &mut Value, key: &str, text: &str) -> Result<(), RunError> {
@@ -141,6 +141,6 @@ pub(super) async fn wiped(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let id = host.guest().await.map_err(violation)?;
     stage.fleet.set_id(place, id);
     stage.fleet.start(&[place]).await?;
-    stage.order(&["node", "replace", &old, &id.to_string()]).await?;
+    stage.fleet.order(&["node", "replace", &old, &id.to_string()]).await?;
     voter(stage, id).await
 }

@@ -53,7 +53,7 @@ async fn never_started(stage: &mut MembersRun<'_>, voter: &str, short: bool) -> 
             stage.refused(&args.join(" "), ended, "does not answer at", &before).await?;
         }
     }
-    stage.order(&["node", "remove", &id]).await
+    stage.fleet.order(&["node", "remove", &id]).await
 }
 
 /// Kills two of five nodes. Two commands must then be refused: removing a running node, and transferring leadership to

@@ -4,8 +4,9 @@
 
 use std::time::Duration;
 
+use kit::wait::poll_every;
 use kit::write_file;
-use tokio::time::{Instant, interval};
+use tokio::time::Instant;
 
 use crate::fleet::Fleet;
 use crate::{RunError, harness, violation};
@@ -32,26 +33,14 @@ pub(super) async fn inject(fleet: &mut Fleet, targets: &[usize]) -> Result<Durat
 }
 
 async fn watch(fleet: &mut Fleet, target: usize, began: Instant) -> Result<Duration, RunError> {
-    let mut pace = interval(PACE);
-    loop {
-        pace.tick().await;
-        if fleet.other_node_leads(target).await {
-            break;
-        }
-        if began.elapsed() > TAKEOVER_MAX {
-            let seconds = TAKEOVER_MAX.as_secs();
-            return Err(violation(format!(
-                "the leader's disk hangs for {seconds} s and no other node leads"
-            )));
-        }
-    }
-    let takeover = began.elapsed();
-    while !fleet.ended(target) {
-        pace.tick().await;
-        if began.elapsed() > END_MAX {
-            let seconds = END_MAX.as_secs();
-            return Err(violation(format!("a node whose disk hangs for {seconds} s has not ended")));
-        }
-    }
-    super::require_exit_code(&fleet.how_ended(target).unwrap_or_default()).map(|()| takeover)
+    let taken_over = async || fleet.other_node_leads(target).await.then(|| began.elapsed());
+    let takeover = poll_every(PACE, TAKEOVER_MAX.saturating_sub(began.elapsed()), taken_over).await;
+    let takeover = takeover.ok_or_else(|| {
+        violation(format!("the leader's disk hangs for {TAKEOVER_MAX:?} and no other node leads"))
+    })?;
+    let end =
+        poll_every(PACE, END_MAX.saturating_sub(began.elapsed()), async || fleet.how_ended(target)).await;
+    let end =
+        end.ok_or_else(|| violation(format!("a node whose disk hangs for {END_MAX:?} has not ended")))?;
+    super::require_exit_code(&end).map(|()| takeover)
 }

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
+use kit::wait::poll_every;
 use rustix::process::Signal;
-use tokio::time::{Instant, sleep};
 
 use crate::fleet::Fleet;
 use crate::{RunError, harness};
@@ -51,14 +51,8 @@ fn signal(fleet: &mut Fleet, targets: &[usize], signal: Signal) -> Result<(), Ru
 
 /// Returns whether all targets stopped or ended within `limit`.
 async fn wait_until_halted(fleet: &mut Fleet, targets: &[usize], limit: Duration) -> bool {
-    let began = Instant::now();
-    while !targets.iter().all(|target| fleet.is_halted(*target)) {
-        if began.elapsed() > limit {
-            return false;
-        }
-        sleep(POLL_PAUSE).await;
-    }
-    true
+    let halted = async || targets.iter().all(|target| fleet.is_halted(*target)).then_some(());
+    poll_every(POLL_PAUSE, limit, halted).await.is_some()
 }
 
 fn cut(fleet: &mut Fleet, targets: &[usize]) -> Result<(), RunError> {

@@ -11,7 +11,8 @@ use api_contract::dto::audit::{AuditLine, AuditPage};
 use chaos_checkers::audit::{self, Line, LineContent};
 use chaos_checkers::rng::Rng;
 use chaos_checkers::sum_reported;
-use tokio::time::{Instant, sleep};
+use kit::wait::poll_every;
+use tokio::time::sleep;
 use uuid::Uuid;
 
 use super::accounts::{self, content};
@@ -149,16 +150,12 @@ fn inject_bug(injected: BugSet<'_>, place: usize, names: &BTreeSet<&str>, lines:
 /// logging them.
 async fn wait_for_failed_sign_ins(context: AuditorContext<'_>) {
     let (least, _) = context.record.refusals().get(STRANGER).copied().unwrap_or_default();
-    let began = Instant::now();
-    while let Some(node) = context.nodes.first().filter(|_| began.elapsed() < COUNTED_MAX) {
-        if let Ok(lines) = whole(node, LIMIT_MAX).await {
-            let strangers = lines.iter().filter(|line| line.content.subject == STRANGER);
-            if sum_reported(strangers.map(|line| line.count)) >= least {
-                return;
-            }
-        }
-        sleep(PACE).await;
-    }
+    let counted = async || {
+        let lines = whole(context.nodes.first()?, LIMIT_MAX).await.ok()?;
+        let strangers = lines.iter().filter(|line| line.content.subject == STRANGER);
+        (sum_reported(strangers.map(|line| line.count)) >= least).then_some(())
+    };
+    poll_every(PACE, COUNTED_MAX, counted).await;
 }
 
 /// The account that an audit log line is about: the line's subject, or its actor if there is no subject.

@@ -9,6 +9,7 @@ use std::time::Duration;
 use chaos_checkers::liveness;
 use chaos_checkers::maintenance::{self, RequestFailure};
 use chaos_checkers::rng::Rng;
+use kit::wait::poll;
 use tally::units::millis;
 use tokio::time::{Instant, sleep};
 
@@ -26,7 +27,6 @@ use crate::{RunError, say};
 const CALM_MS: (u64, u64) = (100, 700);
 /// Longest wait for the nodes to settle at the end.
 const REST_MAX: Duration = Duration::from_mins(1);
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Drives the faults of one run.
 pub(super) struct Conductor<'r> {
@@ -158,13 +158,8 @@ impl Conductor<'_> {
 
 /// Milliseconds from `began` until the condition holds; `None` after [`REST_MAX`].
 async fn elapsed_when(began: Instant, holds: impl AsyncFn() -> bool) -> Option<u64> {
-    while !holds().await {
-        if began.elapsed() > REST_MAX {
-            return None;
-        }
-        sleep(POLL_INTERVAL).await;
-    }
-    Some(millis(began.elapsed()))
+    let patience = REST_MAX.saturating_sub(began.elapsed());
+    poll(patience, async || holds().await.then(|| millis(began.elapsed()))).await
 }
 
 /// Summarises failed requests by the rollout step in which each failed. Returns "none" if no request failed.

@@ -46,7 +46,7 @@ impl Disturbance {
         let something = rng.percent(percent);
         let place = rng.index(fleet.members().len());
         let kinds = [Self::Flood, Self::Backup, Self::SlowLines(place)];
-        let count = if fleet.links().is_some() { kinds.len() } else { kinds.len() - 1 };
+        let count = if fleet.links().is_ok() { kinds.len() } else { kinds.len() - 1 };
         let kind = kinds.get(rng.index(count)).copied();
         kind.filter(|_| something)
     }

@@ -14,6 +14,7 @@ use kit::wait::{PATIENCE, poll};
 use serde_json::{Value, json};
 
 use super::network::Arrival;
+use crate::fleet::Fleet;
 use crate::{RunError, harness, violation};
 
 const PHONE_PREFIX: &str = "+62812";
@@ -92,23 +93,20 @@ impl Spool {
 }
 
 /// An SMS provider that posts each message until the gateway takes it.
-pub(super) struct Provider {
+pub(crate) struct Provider {
     client: reqwest::Client,
     address: String,
     token_file: PathBuf,
 }
 
 impl Provider {
-    pub(super) fn create(parent: &Path, port: u16) -> Result<Self, RunError> {
-        let token_file = parent.join("provider.token");
+    pub(crate) fn create(fleet: &Fleet, port: u16) -> Result<Self, RunError> {
+        let token_file = fleet.folder().join("provider.token");
         kit::write_file(&token_file, TOKEN).map_err(harness)?;
-        let authority = std::fs::read(parent.join("made/ca/ca.pem")).map_err(harness)?;
-        let builder = kit::tls::trusting(&authority).map_err(harness)?;
-        let client = builder.timeout(POST_MAX).build().map_err(harness)?;
-        Ok(Self { client, address: format!("127.0.0.1:{port}"), token_file })
+        Ok(Self { client: fleet.http(POST_MAX)?, address: format!("127.0.0.1:{port}"), token_file })
     }
 
-    pub(super) fn flags(&self) -> [OsString; 4] {
+    pub(crate) fn flags(&self) -> [OsString; 4] {
         [
             "--listen".into(),
             self.address.clone().into(),
@@ -119,15 +117,15 @@ impl Provider {
 
     /// Posts a message until the gateway accepts it. Returns the gateway's SMS answer, if the response has one. `id` is
     /// the provider's message ID.
-    pub(super) async fn post(
+    pub(crate) async fn post(
         &self,
-        id: usize,
-        arrival: &Arrival,
+        id: &str,
+        phone: u64,
+        text: &str,
         sent_at: Timestamp,
     ) -> Result<Option<String>, RunError> {
-        let from = phone_number(arrival.delivery.sender);
         let body =
-            json!({"id": id.to_string(), "from": from, "text": arrival.text, "sent_at": sent_at.to_string()});
+            json!({"id": id, "from": phone_number(phone), "text": text, "sent_at": sent_at.to_string()});
         let attempt = async || {
             let request = self.client.post(format!("http://{}/sms", self.address)).bearer_auth(TOKEN);
             let response = request.json(&body).send().await.ok()?;

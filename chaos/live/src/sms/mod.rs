@@ -5,14 +5,14 @@
 //! processes differ between runs.
 
 mod bugs;
-mod channels;
+pub(super) mod channels;
 pub(super) mod encoder;
 pub(super) mod gateway;
 mod nemesis;
 mod network;
 mod outcome;
 mod paper;
-mod register;
+pub(super) mod register;
 mod rounds;
 mod traffic;
 mod typing;
@@ -82,7 +82,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), RunError> {
         traffic: &traffic,
         admin,
         spool: Spool::create(fleet.folder())?,
-        provider: Provider::create(fleet.folder(), fleet.second_cluster_port())?,
+        provider: Provider::create(fleet, fleet.second_cluster_port())?,
         history: RefCell::new(SmsHistory { forms: traffic.sent.clone(), ..SmsHistory::default() }),
         progress: Cell::new(0),
         progress_max: Cell::new(0),

@@ -4,14 +4,12 @@
 
 use api_contract::dto::form::{Ballots, Form, People, Turnout, Votes};
 use chaos_checkers::rng::Rng;
+use kit::form::ROLL;
 use serde_json::{Value, json};
-use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 
-use crate::{RunError, harness};
+use crate::{RunError, country, harness};
 
-/// Registered voters of each station.
-pub(super) const REGISTERED: u32 = 250;
 const BALLOTS_RECEIVED: u32 = 255;
 
 /// The contests of this scenario. Every station takes part in both.
@@ -108,7 +106,7 @@ impl Paper {
     pub(super) fn boxes(&self) -> Result<[u32; 25], RunError> {
         let row = |total| [people(total).male, people(total).female, total];
         let total = self.total();
-        let voters = [REGISTERED, total, 0, 0, total].map(row).concat();
+        let voters = [ROLL, total, 0, 0, total].map(row).concat();
         let ballots = [BALLOTS_RECEIVED, total, 0, BALLOTS_RECEIVED - total];
         let boxes = [voters.as_slice(), &ballots, &row(0), &[self.valid(), self.invalid, total]].concat();
         boxes.as_slice().try_into().map_err(harness)
@@ -136,7 +134,7 @@ impl Paper {
         let (used, none) = (self.total(), people(0));
         let unused = BALLOTS_RECEIVED - used;
         Form {
-            registered: Some(people(REGISTERED)),
+            registered: Some(people(ROLL)),
             turnout: Some(Turnout { dpt: people(used), dptb: none, dpk: none, total: people(used) }),
             ballots: Some(Ballots { received: BALLOTS_RECEIVED, used, returned: 0, unused }),
             disabled: Some(none),
@@ -145,9 +143,7 @@ impl Paper {
     }
 }
 
-/// The form's digest, as `docs/reference/log.md` defines it.
+/// The form's digest in hexadecimal.
 pub(super) fn digest(form: &Form) -> Result<String, RunError> {
-    let mut canonical = serde_json::to_value(form).map_err(harness)?;
-    canonical.sort_all_objects();
-    Ok(hex(&Sha256::digest(canonical.to_string())))
+    Ok(hex(&country::digest(form)?))
 }

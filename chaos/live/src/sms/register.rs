@@ -4,24 +4,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api_contract::client::Call;
 use api_contract::dto::accounts::Accounts;
-use api_contract::dto::master::{AccountEntry, AccountsBody, RegionEntry, RegionsBody, StationEntry};
+use api_contract::dto::master::{AccountEntry, AccountsBody, RegionsBody};
 use api_contract::dto::session::SignedIn;
 use api_contract::dto::sms::OwnSms;
 use api_contract::dto::text::parse_hex;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use http::Method;
 use kit::node::PASSWORD;
 use serde_json::json;
 use tally::ids::hex;
 use uuid::Uuid;
 
 use super::encoder::{AppKey, code_digest, printed_code};
-use super::paper::{Ballot, REGISTERED};
+use super::paper::Ballot;
 use crate::fleet::Fleet;
 use crate::transport::HttpClient;
-use crate::{RunError, harness};
+use crate::{RunError, country, harness, operator, violation};
 
 /// The accounts of the two gateways.
 pub(super) const GATEWAYS: [&str; 2] = ["gerbang-gammu", "gerbang-http"];
@@ -91,19 +89,15 @@ async fn define(operator: &HttpClient, villages: &[String], stations: &[String])
     let regions = villages.iter().flat_map(|code| [2, 4, 6, 10].map(|digits| code.get(..digits)));
     // The set is sorted by region code, so each parent region comes before its children.
     let regions: BTreeSet<&str> = regions.flatten().collect();
-    let region = |code: &str| RegionEntry { code: code.to_owned(), name: format!("WILAYAH {code}") };
-    for regions in regions.into_iter().map(region).collect::<Vec<_>>().chunks(ROWS_MAX) {
+    for regions in
+        regions.into_iter().map(str::to_owned).map(country::region_entry).collect::<Vec<_>>().chunks(ROWS_MAX)
+    {
         let body = RegionsBody { regions: regions.to_vec(), stations: Vec::new() };
         operator.define_regions(Uuid::new_v4(), &body).await.map_err(harness)?;
     }
-    let station = |code: &String| StationEntry {
-        code: code.clone(),
-        kind: "home".to_owned(),
-        name: None,
-        registered: Some(REGISTERED),
-    };
     for codes in stations.chunks(ROWS_MAX) {
-        let body = RegionsBody { regions: Vec::new(), stations: codes.iter().map(station).collect() };
+        let stations = codes.iter().cloned().map(country::station_entry).collect();
+        let body = RegionsBody { regions: Vec::new(), stations };
         operator.define_regions(Uuid::new_v4(), &body).await.map_err(harness)?;
     }
     let contests = json!({"contests": [Ballot::Council.definition()]});
@@ -132,16 +126,14 @@ async fn printed_codes(admin: &HttpClient) -> Result<BTreeMap<String, String>, R
     }
 }
 
-async fn sign_in(client: HttpClient, scope: &str, printed_code: String) -> Result<VillageOfficer, RunError> {
-    let body = json!({"username": username(scope), "code": ONE_TIME_CODE});
-    let call = Call::new(Method::POST, "/api/v1/session").with_json(&body);
-    let call = call.and_then(|call| call.with_key(Uuid::new_v4())).map_err(harness)?;
-    client.set_token(Some(client.call::<SignedIn>(&call).await.map_err(harness)?.value.token));
-    let own = client.read::<OwnSms>("/api/v1/me/sms").await.map_err(harness)?.value;
+/// Signs `client` in with a one-time code. Returns the entry app's secret key for SMS.
+pub(crate) async fn sign_in(client: &HttpClient, username: &str, code: &str) -> Result<AppKey, RunError> {
+    let body = json!({"username": username, "code": code});
+    client.set_token(Some(operator::post::<SignedIn>(client, "/api/v1/session", &body).await?.token));
+    let own = client.read::<OwnSms>("/api/v1/me/sms").await.map_err(violation)?.value;
     let key = own.key.ok_or_else(|| harness("an officer gets no secret for SMS"))?;
     let secret = parse_hex(&key.secret).ok_or_else(|| harness("a secret is not 32 bytes"))?;
-    let key = AppKey { account: key.account, expires_day: key.expires_day, secret };
-    Ok(VillageOfficer { key, printed_code, client })
+    Ok(AppKey { account: key.account, expires_day: key.expires_day, secret })
 }
 
 impl Register {
@@ -156,7 +148,11 @@ impl Register {
         let sign_ins = villages.iter().enumerate().map(|(place, village)| {
             let client = fleet.officers(0);
             client.begin_at(place % crate::fleet::NODES);
-            sign_in(client, village, printed.remove(village).unwrap_or_default())
+            let printed_code = printed.remove(village).unwrap_or_default();
+            async move {
+                let key = sign_in(&client, &username(village), ONE_TIME_CODE).await;
+                key.map(|key| VillageOfficer { key, printed_code, client })
+            }
         });
         let officers = stream::iter(sign_ins).buffered(SIGN_INS_MAX).try_collect().await?;
         let station = |(place, code): (usize, String)| Station {

@@ -71,7 +71,9 @@ impl Courier<'_> {
     /// Posts a message. Returns the message for a later retry if the HTTP response contains no SMS answer.
     async fn post(&self, (id, arrival): (usize, Arrival)) -> Result<Option<(usize, Arrival)>, RunError> {
         let sent_at = self.traffic.timestamp(arrival.sent_s)?;
-        let Some(text) = self.provider.post(id, &arrival, sent_at).await? else {
+        let answer =
+            self.provider.post(&id.to_string(), arrival.delivery.sender, &arrival.text, sent_at).await?;
+        let Some(text) = answer else {
             return Ok(Some((id, arrival)));
         };
         self.record_answer(PROVIDER, arrival.delivery.sender, text);

@@ -9,9 +9,8 @@ use std::time::Duration;
 
 use api_contract::dto::batch::BatchItem;
 use chaos_checkers::rng::Rng;
-use futures_util::future::{try_join, try_join_all};
+use futures_util::future::try_join_all;
 use tokio::time::{Instant, sleep};
-use uuid::Uuid;
 
 use super::plan::FILLED;
 use super::report::{Report, mebibytes, mebibytes_a_second};
@@ -29,7 +28,6 @@ const REASON_BYTES: usize = 1_900;
 const FORM_BYTES: u64 = 300 + REASON_BYTES as u64;
 /// Interval between progress lines.
 const SAY_EVERY: Duration = Duration::from_secs(20);
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Writes until the leader's snapshot has the target size.
 pub(super) async fn fill(
@@ -43,27 +41,19 @@ pub(super) async fn fill(
     let revisions: Vec<Cell<u32>> = (0..FILLED).map(|_| Cell::new(0)).collect();
     let mut wanted = bytes;
     loop {
-        let stop = Cell::new(false);
         let filling =
             try_join_all((0..FILLERS).map(|filler| send(officers, filler, &revisions, &sent, wanted)));
-        let filling = async {
-            let filled = filling.await;
-            stop.set(true);
-            filled
-        };
         let printing = async {
-            let mut printed_at = Instant::now();
-            while !stop.get() {
-                sleep(POLL_INTERVAL).await;
-                if printed_at.elapsed() >= SAY_EVERY {
-                    printed_at = Instant::now();
-                    let rate = mebibytes_a_second(sent.get(), began.elapsed());
-                    say(&format!("{} MiB written, {rate} MiB/s", mebibytes(sent.get())));
-                }
+            loop {
+                sleep(SAY_EVERY).await;
+                let rate = mebibytes_a_second(sent.get(), began.elapsed());
+                say(&format!("{} MiB written, {rate} MiB/s", mebibytes(sent.get())));
             }
-            Ok(())
         };
-        try_join(filling, printing).await?;
+        tokio::select! {
+            filled = filling => filled?,
+            never = printing => never,
+        };
         let leader = fleet.require_leader().await?;
         fleet.build_snapshot(leader).await?;
         let size = newest(&fleet.data_of(leader)?)?;
@@ -130,18 +120,8 @@ async fn send(
 }
 
 fn item(number: u64, revision: u32, rng: &mut Rng) -> Result<BatchItem, RunError> {
-    let body = country::body(u64::from(revision) + number)?;
-    Ok(BatchItem {
-        key: Uuid::new_v4().hyphenated().to_string(),
-        contest: country::CONTEST.to_owned(),
-        station: country::station(country::STATIONS + number),
-        if_revision: revision,
-        form: body.form,
-        confirm: Vec::new(),
-        // Use random text, because it compresses poorly.
-        reason: Some(rng.text(REASON_BYTES)),
-        attachments: Vec::new(),
-        observed_at: None,
-        count_kind: None,
-    })
+    let station = country::station(country::STATIONS + number);
+    let item = country::batch_item(station, revision, u64::from(revision) + number)?;
+    // Use random text, because it compresses poorly.
+    Ok(BatchItem { reason: Some(rng.text(REASON_BYTES)), ..item })
 }

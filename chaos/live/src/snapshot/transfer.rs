@@ -71,8 +71,7 @@ pub(super) async fn play(
         let sent = fleet.metric(member, "rakit_snapshot_sent_bytes_total").await;
         report.sent_bytes = report.sent_bytes.saturating_add(sent);
     }
-    let promoted = fleet.run_command(&["node", "promote", &id.to_string()]).await?;
-    require(promoted.done(), || format!("the new node cannot vote: {}", promoted.reason()))
+    fleet.order(&["node", "promote", &id.to_string()]).await
 }
 
 /// Runs the transfer, from the start of the empty node until it is ready.

@@ -100,7 +100,7 @@ async fn kill_in_move(fault: &PlannedFault, fleet: &mut Fleet) -> Result<(), Run
             format!("a move ends with {}: {}", ended.code, ended.reason())
         })?;
         if !ended.done() {
-            operator::succeed(&mut fleet.command(&words), "a repeated move").await?;
+            fleet.order(&words).await?;
         }
     }
     Ok(())

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use kit::links::{LinkCondition, Links, Pair};
+use kit::links::{LinkCondition, Pair};
 use tokio::time::sleep;
 
 use super::super::watch::Silence;
@@ -38,17 +38,13 @@ fn others(fleet: &Fleet, nodes: &[usize]) -> Vec<usize> {
     fleet.members().into_iter().filter(|node| !nodes.contains(node)).collect()
 }
 
-fn links(fleet: &Fleet) -> Result<&Links, RunError> {
-    fleet.links().ok_or_else(|| harness("a network fault needs a fleet with proxies"))
-}
-
 const CUT: LinkCondition = LinkCondition { cut: true, delay: Duration::ZERO, bytes_per_second: None };
 
 fn cut(fleet: &Fleet, pairs: &[Pair]) -> Result<(), RunError> {
     if let Some(hosts) = fleet.hosts() {
         return hosts.set(pairs, Drops::All).map_err(harness);
     }
-    links(fleet)?.set(pairs.iter().copied(), CUT);
+    fleet.links()?.set(pairs.iter().copied(), CUT);
     Ok(())
 }
 
@@ -58,7 +54,7 @@ const SLOW: LinkCondition =
 
 /// Slows a node's links until [`heal`].
 pub(in crate::scenario) fn slow_down(fleet: &Fleet, node: usize) -> Result<(), RunError> {
-    links(fleet)?.set(between(&[node], &others(fleet, &[node])), SLOW);
+    fleet.links()?.set(between(&[node], &others(fleet, &[node])), SLOW);
     Ok(())
 }
 
@@ -66,7 +62,7 @@ pub(in crate::scenario) fn heal(fleet: &Fleet) -> Result<(), RunError> {
     if let Some(hosts) = fleet.hosts() {
         return hosts.heal().map_err(harness);
     }
-    links(fleet)?.heal();
+    fleet.links()?.heal();
     Ok(())
 }
 
@@ -83,7 +79,7 @@ pub(super) async fn flap(fault: &PlannedFault, fleet: &Fleet) -> Result<(), RunE
 }
 
 pub(super) fn reset(fault: &PlannedFault, fleet: &Fleet) -> Result<(), RunError> {
-    let links = links(fleet)?;
+    let links = fleet.links()?;
     for pair in between(&fault.nodes, &others(fleet, &fault.nodes)) {
         links.reset(pair);
     }
@@ -133,8 +129,9 @@ pub(super) async fn inject(
             cut(fleet, &between(left, right))?;
         }
         LinkFault::Ring => cut(fleet, &across(fault.nodes.len()))?,
-        LinkFault::Slow => links(fleet)?.set(both, SLOW),
-        LinkFault::Thin => links(fleet)?
+        LinkFault::Slow => fleet.links()?.set(both, SLOW),
+        LinkFault::Thin => fleet
+            .links()?
             .set(both, LinkCondition { bytes_per_second: Some(200_000), ..LinkCondition::default() }),
         LinkFault::Lose => {
             let hosts = fleet.hosts().ok_or_else(|| harness("packets are lost between hosts only"))?;
