@@ -32,6 +32,7 @@ mod report;
 mod servers;
 mod sites;
 mod slow_phones;
+mod system;
 mod wire;
 mod writes;
 

@@ -13,13 +13,13 @@ use crate::load::Writer;
 use crate::servers::Rakit;
 
 /// A running cluster of three nodes with default settings.
-pub(super) enum System {
+pub(crate) enum System {
     Rakit { rakit: Box<Rakit>, authorization: String },
     Etcd(Box<Etcd>),
 }
 
 /// A client with its own connection to one node.
-pub(super) enum Client<'a> {
+pub(crate) enum Client<'a> {
     RakitWrites(FormWriter<'a>),
     RakitReads { connection: Connection, authorization: &'a str, path: String },
     EtcdWrites(PutWriter<'a>),
@@ -27,7 +27,7 @@ pub(super) enum Client<'a> {
 }
 
 impl System {
-    pub(super) async fn rakit(folder: &Path, distance: Option<Distance>) -> Self {
+    pub(crate) async fn rakit(folder: &Path, distance: Option<Distance>) -> Self {
         let villages = forms::villages();
         let rakit = match distance {
             Some(distance) => Rakit::start_distant(folder, &villages, distance).await,
@@ -36,19 +36,19 @@ impl System {
         Self::Rakit { authorization: rakit.authorization(), rakit: Box::new(rakit) }
     }
 
-    pub(super) async fn etcd(folder: &Path, distance: Option<Distance>) -> Self {
+    pub(crate) async fn etcd(folder: &Path, distance: Option<Distance>) -> Self {
         let etcd = Etcd::start_distant(folder, Timers::DEFAULT, distance).await;
         Self::Etcd(Box::new(etcd.expect("etcd starts: make setup installs it")))
     }
 
-    pub(super) const fn name(&self) -> &'static str {
+    pub(crate) const fn name(&self) -> &'static str {
         match self {
             Self::Rakit { .. } => "rakit",
             Self::Etcd(_) => "etcd",
         }
     }
 
-    pub(super) async fn leader(&self) -> usize {
+    pub(crate) async fn leader(&self) -> usize {
         match self {
             Self::Rakit { rakit, .. } => rakit.cluster.leader().await,
             Self::Etcd(etcd) => etcd.leader().await.expect("etcd has a leader"),
@@ -56,7 +56,7 @@ impl System {
     }
 
     /// The process of a node. All nodes must be running.
-    pub(super) fn pid(&self, node: usize) -> i32 {
+    pub(crate) fn pid(&self, node: usize) -> i32 {
         let pid = match self {
             Self::Rakit { rakit, .. } => rakit.cluster.pid(node),
             Self::Etcd(etcd) => etcd.pids().nth(node).and_then(|pid| i32::try_from(pid).ok()),
@@ -65,7 +65,7 @@ impl System {
     }
 
     /// Kills a node, starts it and waits until it is ready.
-    pub(super) async fn restart(&mut self, node: usize) {
+    pub(crate) async fn restart(&mut self, node: usize) {
         match self {
             Self::Rakit { rakit, .. } => {
                 rakit.cluster.kill(node).await;
@@ -88,7 +88,7 @@ impl System {
         }
     }
 
-    pub(super) async fn writer<'a>(&'a self, node: usize, share: Share<'a>) -> Client<'a> {
+    pub(crate) async fn writer<'a>(&'a self, node: usize, share: Share<'a>) -> Client<'a> {
         let connection = self.connect(node).await;
         match self {
             Self::Rakit { authorization, .. } => {
@@ -99,7 +99,7 @@ impl System {
     }
 
     /// A client that sends linearizable reads.
-    pub(super) async fn reader(&self, node: usize) -> Client<'_> {
+    pub(crate) async fn reader(&self, node: usize) -> Client<'_> {
         let connection = self.connect(node).await;
         match self {
             Self::Rakit { authorization, .. } => {

@@ -2,8 +2,6 @@
 //!
 //! Invariant: both systems use the same proxy, clients and default settings. A client is at the site of its node.
 
-mod system;
-
 use std::time::{Duration, Instant};
 
 use clap::ValueEnum;
@@ -13,11 +11,11 @@ use kit::links::Distance;
 use rustix::process::Signal;
 use tests::process;
 
-use self::system::{Client, System};
 use crate::Arguments;
 use crate::forms::{self, Share, Station};
 use crate::load::{Sample, Writer as _, drive, percentile};
 use crate::report::{Report, Row, Spread};
+use crate::system::{Client, System};
 
 /// Unmeasured load that opens the streams between the nodes.
 const WARM_UP: Duration = Duration::from_secs(1);
