@@ -11,6 +11,7 @@ use tests::{process, wait};
 
 use crate::pages::{requests_per_second, rests};
 use crate::report::{Report, Row};
+use crate::servers::read_metric;
 
 /// Number of stations in the small and in the full-size test country. The larger number is Indonesia's.
 const STATIONS: [u32; 2] = [1_000, 820_161];
@@ -42,13 +43,6 @@ fn villages(stations: u32) -> Vec<(String, u32)> {
 fn mib(pid: i32) -> f64 {
     let kib = process::resident_kib(pid).expect("the node runs");
     f64::from(u32::try_from(kib).unwrap_or(u32::MAX)) / 1_024.0
-}
-
-/// Reads a metric of the first node.
-async fn metric(cluster: &Cluster, name: &str) -> f64 {
-    let metrics = cluster.ops(0, "/metrics").await.expect("metrics").text;
-    let value = metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok());
-    value.unwrap_or_else(|| panic!("{name} in {metrics}"))
 }
 
 /// Measures each country in its own cluster.
@@ -89,13 +83,13 @@ pub(crate) async fn measure(dir: &Path, seconds: u64, report: &mut Report) {
             let of_senders = format!("{what}: of the threads that send");
             report.add(Row::alone(&section, &of_senders, "requests/CPU-s", senders));
         }
-        let kept_before = metric(&cluster, KEPT).await;
+        let kept_before = read_metric(&cluster, KEPT).await;
         for (village, _) in villages.iter().take(PAGES) {
             let url = format!("{base}/ppwp/{village}");
             send(cluster.http().get(url)).await.expect("an answer").expect_status(200);
         }
         wait::until("the pages to be kept", async || {
-            (metric(&cluster, KEPT).await >= kept_before + f64::from(PAGES_MIN)).then_some(())
+            (read_metric(&cluster, KEPT).await >= kept_before + f64::from(PAGES_MIN)).then_some(())
         })
         .await;
         report.add(Row::single(&section, "memory of a node before", "MiB", before));
@@ -105,8 +99,8 @@ pub(crate) async fn measure(dir: &Path, seconds: u64, report: &mut Report) {
             "MiB",
             mib(pid),
         ));
-        report.add(Row::single(&section, "pages kept then", "", metric(&cluster, KEPT).await));
-        let bytes = metric(&cluster, KEPT_BYTES).await;
+        report.add(Row::single(&section, "pages kept then", "", read_metric(&cluster, KEPT).await));
+        let bytes = read_metric(&cluster, KEPT_BYTES).await;
         report.add(Row::single(&section, "their bodies, in all encodings", "KiB", bytes / 1_024.0));
     }
 }

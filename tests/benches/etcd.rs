@@ -1,25 +1,8 @@
-//! The etcd side of the benchmarks: clients that send `Put` and `Range` requests over gRPC, and a reader for the etcd
-//! members' flush counters.
-
-use kit::etcd::{Etcd, MEMBERS};
-use tests::client::{send, trusting};
+//! The etcd side of the benchmarks: clients that send `Put` and `Range` requests over gRPC.
 
 use crate::connection::{Connection, Request};
 use crate::forms::Share;
 use crate::load::Writer;
-
-const FLUSHES: &str = "etcd_disk_wal_fsync_duration_seconds_count ";
-
-/// Total number of log flushes across all members.
-pub(crate) async fn flushes(etcd: &Etcd) -> Option<u64> {
-    let http = trusting(&etcd.authority);
-    let mut sum = 0;
-    for member in 0..MEMBERS {
-        let metrics = send(http.get(format!("{}/metrics", etcd.url(member)))).await.ok()?.text;
-        sum += metrics.lines().find_map(|line| line.strip_prefix(FLUSHES)?.trim().parse::<u64>().ok())?;
-    }
-    Some(sum)
-}
 
 /// A writer that stores forms in etcd, one key per station. It cycles through its stations.
 pub(crate) struct PutWriter<'a> {

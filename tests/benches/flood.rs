@@ -17,7 +17,7 @@ use crate::crowd::FloodTotals;
 use crate::load::{Sample, percentile};
 use crate::officers::{forms, report_latency};
 use crate::report::{Report, Row};
-use crate::servers::Rakit;
+use crate::servers::{Rakit, read_metric};
 
 /// Number of officers, and the number of forms that they send per second in total.
 const OFFICERS: usize = 100;
@@ -107,13 +107,6 @@ fn memory_mib(rakit: &Rakit) -> f64 {
     f64::from(u32::try_from(kib).unwrap_or(u32::MAX)) / 1_024.0
 }
 
-/// The Raft term, read from the first node.
-async fn term(rakit: &Rakit) -> u64 {
-    let metrics = rakit.cluster.ops(0, "/metrics").await.expect("metrics").text;
-    let term = metrics.lines().find_map(|line| line.strip_prefix("rakit_raft_term "));
-    term.and_then(|term| term.trim().parse().ok()).expect("a term")
-}
-
 /// Floods each listener in turn with requests for its most expensive paths.
 async fn each_listener(rakit: &Rakit, seconds: u64, quiet: &mut Sample, report: &mut Report) {
     let authority = std::fs::read(rakit.cluster.authority_path()).expect("the authority");
@@ -139,10 +132,10 @@ pub(crate) async fn measure(rakit: &Rakit, seconds: u64, report: &mut Report) {
     let millis = |micros: u32| f64::from(micros) / 1_000.0;
     let single = |what: &str, unit: &str, value: f64| Row::single(part, what, unit, value);
     let (mut quiet, mut calm) = tokio::join!(forms(rakit, FORMS, OFFICERS, seconds), readers(rakit, seconds));
-    let before = (term(rakit).await, memory_mib(rakit));
+    let before = (read_metric(&rakit.cluster, "rakit_raft_term").await, memory_mib(rakit));
     let (mut flooded, mut pressed, done) =
         tokio::join!(forms(rakit, FORMS, OFFICERS, seconds), readers(rakit, seconds), crowd(rakit, seconds));
-    let after = (term(rakit).await, memory_mib(rakit));
+    let after = (read_metric(&rakit.cluster, "rakit_raft_term").await, memory_mib(rakit));
     for (what, sample) in [("officers, quiet", &mut quiet), ("officers, flooded", &mut flooded)] {
         report_latency(part, &format!("{what}: {FORMS} forms due a second by {OFFICERS}"), sample, report);
     }
@@ -158,11 +151,7 @@ pub(crate) async fn measure(rakit: &Rakit, seconds: u64, report: &mut Report) {
         report.add(row("refused", "", f64::from(read.refused)));
         report.add(row("gave up", "", f64::from(read.gave_up)));
     }
-    report.add(single(
-        "terms begun under the flood",
-        "",
-        f64::from(u32::try_from(after.0 - before.0).unwrap_or(u32::MAX)),
-    ));
+    report.add(single("terms begun under the flood", "", after.0 - before.0));
     report.add(single("most memory of a node, quiet", "MiB", before.1));
     report.add(single("most memory of a node, flooded", "MiB", after.1));
     report.note(format!("flood for {seconds} s: {done:?}"));

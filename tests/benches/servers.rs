@@ -4,7 +4,6 @@ use std::path::Path;
 
 use kit::country::CONTEST;
 use kit::form;
-use kit::links::Distance;
 use reqwest::{Client, Method};
 use serde_json::Value;
 use tests::client::{Officer, send, trusting};
@@ -39,20 +38,21 @@ fn villages() -> Vec<(String, u32)> {
         .collect()
 }
 
+/// The value of a metric without labels, in Prometheus's text format.
+pub(crate) fn metric(metrics: &str, name: &str) -> Option<f64> {
+    metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.trim().parse().ok())
+}
+
+/// Reads a metric of the first node.
+pub(crate) async fn read_metric(cluster: &Cluster, name: &str) -> f64 {
+    let metrics = cluster.ops(0, "/metrics").await.expect("metrics").text;
+    metric(&metrics, name).unwrap_or_else(|| panic!("{name} in {metrics}"))
+}
+
 impl Rakit {
     /// Starts three nodes with default settings, at the newest feature level.
     pub(crate) async fn start(folder: &Path) -> Self {
-        Self::start_with_villages(folder, &villages()).await
-    }
-
-    /// Like [`Self::start`], with these villages and their station counts.
-    pub(crate) async fn start_with_villages(folder: &Path, villages: &[(String, u32)]) -> Self {
-        Self::load(Cluster::with_settings(folder, 3, Vec::new()).await, villages, false).await
-    }
-
-    /// Like [`Self::start_with_villages`], with a distance between the nodes.
-    pub(crate) async fn start_distant(folder: &Path, villages: &[(String, u32)], distance: Distance) -> Self {
-        Self::load(Cluster::distant(folder, distance).await, villages, false).await
+        Self::load(Cluster::with_settings(folder, 3, Vec::new()).await, &villages(), false).await
     }
 
     /// Starts three nodes with one public thread each, to match nginx's single worker. `tls` enables TLS on `public`.
@@ -64,7 +64,8 @@ impl Rakit {
         Self::load(Cluster::with_settings(folder, 3, settings).await, &villages(), tls).await
     }
 
-    async fn load(cluster: Cluster, villages: &[(String, u32)], tls: bool) -> Self {
+    /// Loads these villages, each with its number of stations.
+    pub(crate) async fn load(cluster: Cluster, villages: &[(String, u32)], tls: bool) -> Self {
         let wide = WIDE.into_iter().flat_map(|(district, villages)| {
             (1..=villages).map(move |village| (format!("{district}{village:04}"), 1))
         });
@@ -116,19 +117,7 @@ impl Rakit {
     pub(crate) fn cpu_ms(&self) -> u64 {
         (0..3).filter_map(|node| process::cpu_ms(self.cluster.pid(node)?)).sum()
     }
-
-    /// Total number of log flushes across all nodes.
-    pub(crate) async fn flushes(&self) -> Option<u64> {
-        let mut sum = 0;
-        for node in 0..3 {
-            let metrics = self.cluster.ops(node, "/metrics").await?.text;
-            sum += metrics.lines().find_map(|line| line.strip_prefix(FLUSHES)?.trim().parse::<u64>().ok())?;
-        }
-        Some(sum)
-    }
 }
-
-const FLUSHES: &str = "rakit_log_fsync_duration_seconds_count ";
 
 /// A client that first writes an initial form for each of its stations, then writes corrections.
 pub(crate) struct FormWriter {

@@ -12,10 +12,11 @@ use rustix::process::Signal;
 use tests::process;
 
 use crate::Arguments;
+use crate::connection::Protocol;
 use crate::forms::{self, Share, Station};
 use crate::load::{Sample, Writer as _, drive, percentile};
 use crate::report::{Report, Row, Spread};
-use crate::system::{Client, System};
+use crate::system::{Load, System};
 
 /// Unmeasured load that opens the streams between the nodes.
 const WARM_UP: Duration = Duration::from_secs(1);
@@ -88,12 +89,11 @@ async fn round(
         let name = format!("{}, {}", system.name(), figure.label_and_unit().0);
         eprintln!("measuring {name}");
         let leader = system.leader().await;
-        let follower = (leader + 1) % 3;
         let mut clients = match figure {
-            Figure::Leader => writers(&system, &mut stations, 16, &[leader]).await,
-            Figure::Follower => writers(&system, &mut stations, 16, &[follower]).await,
-            Figure::Throughput => writers(&system, &mut stations, 512, &[0, 1, 2]).await,
-            Figure::Read => vec![system.reader(follower).await],
+            Figure::Leader => system.writers(&mut stations, Load::of(16, &[0])).await,
+            Figure::Follower => system.writers(&mut stations, Load::of(16, &[1])).await,
+            Figure::Throughput => system.writers(&mut stations, Load::of(512, &[0, 1, 2])).await,
+            Figure::Read => vec![system.reader((leader + 1) % 3).await],
             Figure::Killed | Figure::Silent => {
                 let signal = if figure == Figure::Killed { Signal::KILL } else { Signal::STOP };
                 values.push(median_gap_ms(&mut system, &mut stations, signal, arguments.kills).await);
@@ -116,20 +116,6 @@ async fn round(
         });
     }
     values
-}
-
-/// Connects `count` writers, round-robin to `nodes`.
-async fn writers<'a>(
-    system: &'a System,
-    stations: &'a mut [Station],
-    count: usize,
-    nodes: &[usize],
-) -> Vec<Client<'a>> {
-    let mut writers = Vec::new();
-    for (share, node) in Share::divide(stations, count).take(count).zip(nodes.iter().cycle()) {
-        writers.push(system.writer(*node, share).await);
-    }
-    writers
 }
 
 /// Sends `signal` to the leader `count` times, and restarts the node after each.
@@ -158,7 +144,7 @@ async fn first_write(system: &System, node: usize, stations: &mut [Station]) {
         tokio::select! {
             _ = pace.tick() => {
                 let share = shares.next().expect("a write succeeds after the leader has failed");
-                attempts.push(async move { system.writer(node, share).await.write().await });
+                attempts.push(async move { system.writer(node, share, Protocol::Http1, 1).await.write().await });
             }
             Some(outcome) = attempts.next() => if outcome.is_ok() { return },
         }

@@ -5,12 +5,17 @@ use std::path::Path;
 use kit::country::CONTEST;
 use kit::etcd::{Etcd, Timers};
 use kit::links::Distance;
+use tests::client::{send, trusting};
+use tests::cluster::Cluster;
 
 use crate::connection::{Connection, Protocol, Request};
 use crate::etcd::{self, PutWriter};
-use crate::forms::{self, FormWriter, Share};
+use crate::forms::{self, FormWriter, Share, Station};
 use crate::load::Writer;
-use crate::servers::Rakit;
+use crate::servers::{Rakit, metric};
+
+const RAKIT_FLUSHES: &str = "rakit_log_fsync_duration_seconds_count";
+const ETCD_FLUSHES: &str = "etcd_disk_wal_fsync_duration_seconds_count";
 
 /// A running cluster of three nodes with default settings.
 pub(crate) enum System {
@@ -26,13 +31,30 @@ pub(crate) enum Client<'a> {
     EtcdReads(Connection),
 }
 
+/// A number of writers, and how they send forms to Rakit. Those of etcd always send single puts over HTTP/2.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(crate) struct Load {
+    pub(crate) clients: usize,
+    /// The nodes that clients connect to: 0 is the leader, 1 and 2 are the followers.
+    pub(crate) nodes: &'static [usize],
+    pub(crate) protocol: Protocol,
+    /// Forms per request.
+    pub(crate) rows: u32,
+}
+
+impl Load {
+    pub(crate) const fn of(clients: usize, nodes: &'static [usize]) -> Self {
+        Self { clients, nodes, protocol: Protocol::Http1, rows: 1 }
+    }
+}
+
 impl System {
     pub(crate) async fn rakit(folder: &Path, distance: Option<Distance>) -> Self {
-        let villages = forms::villages();
-        let rakit = match distance {
-            Some(distance) => Rakit::start_distant(folder, &villages, distance).await,
-            None => Rakit::start_with_villages(folder, &villages).await,
+        let cluster = match distance {
+            Some(distance) => Cluster::distant(folder, distance).await,
+            None => Cluster::with_settings(folder, 3, Vec::new()).await,
         };
+        let rakit = Rakit::load(cluster, &forms::villages(), false).await;
         Self::Rakit { authorization: rakit.authorization(), rakit: Box::new(rakit) }
     }
 
@@ -78,21 +100,55 @@ impl System {
         }
     }
 
-    async fn connect(&self, node: usize) -> Connection {
+    /// Total number of log flushes across all nodes.
+    pub(crate) async fn flushes(&self) -> Option<f64> {
+        let mut sum = 0.0;
+        for node in 0..3 {
+            sum += match self {
+                Self::Rakit { rakit, .. } => {
+                    metric(&rakit.cluster.ops(node, "/metrics").await?.text, RAKIT_FLUSHES)?
+                }
+                Self::Etcd(etcd) => {
+                    let request = trusting(&etcd.authority).get(format!("{}/metrics", etcd.url(node)));
+                    metric(&send(request).await.ok()?.text, ETCD_FLUSHES)?
+                }
+            };
+        }
+        Some(sum)
+    }
+
+    async fn connect(&self, node: usize, protocol: Protocol) -> Connection {
         match self {
             Self::Rakit { rakit, .. } => {
-                Connection::open(&rakit.cluster.nodes()[node].officer, rakit.authority(), Protocol::Http1)
-                    .await
+                Connection::open(&rakit.cluster.nodes()[node].officer, rakit.authority(), protocol).await
             }
             Self::Etcd(etcd) => Connection::open(&etcd.url(node), &etcd.authority, Protocol::Http2).await,
         }
     }
 
-    pub(crate) async fn writer<'a>(&'a self, node: usize, share: Share<'a>) -> Client<'a> {
-        let connection = self.connect(node).await;
+    /// Connects the writers of `load`, each with its own share of the stations.
+    pub(crate) async fn writers<'a>(&'a self, stations: &'a mut [Station], load: Load) -> Vec<Client<'a>> {
+        let leader = self.leader().await;
+        let mut writers = Vec::new();
+        for (share, node) in
+            Share::divide(stations, load.clients).take(load.clients).zip(load.nodes.iter().cycle())
+        {
+            writers.push(self.writer((leader + node) % 3, share, load.protocol, load.rows).await);
+        }
+        writers
+    }
+
+    pub(crate) async fn writer<'a>(
+        &'a self,
+        node: usize,
+        share: Share<'a>,
+        protocol: Protocol,
+        rows: u32,
+    ) -> Client<'a> {
+        let connection = self.connect(node, protocol).await;
         match self {
             Self::Rakit { authorization, .. } => {
-                Client::RakitWrites(FormWriter { connection, authorization, share, rows: 1 })
+                Client::RakitWrites(FormWriter { connection, authorization, share, rows })
             }
             Self::Etcd(_) => Client::EtcdWrites(PutWriter { connection, share }),
         }
@@ -100,7 +156,7 @@ impl System {
 
     /// A client that sends linearizable reads.
     pub(crate) async fn reader(&self, node: usize) -> Client<'_> {
-        let connection = self.connect(node).await;
+        let connection = self.connect(node, Protocol::Http1).await;
         match self {
             Self::Rakit { authorization, .. } => {
                 let (village, _) = &forms::villages()[0];

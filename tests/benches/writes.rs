@@ -7,54 +7,42 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::Duration;
 
-use kit::etcd::{Etcd, Timers};
 use tests::process;
 
 use crate::Arguments;
-use crate::connection::{Connection, Protocol};
-use crate::etcd::{self, PutWriter};
-use crate::forms::{self, FormWriter, Share};
-use crate::load::{Sample, Writer, drive, percentile};
+use crate::connection::Protocol;
+use crate::forms;
+use crate::load::{Sample, drive, percentile};
 use crate::pages::rests;
 use crate::postgres;
 use crate::report::{Report, Row};
-use crate::servers::Rakit;
+use crate::system::{Client, Load, System};
 
 /// Unmeasured load that warms up caches and flow-control windows.
 const WARM_UP: Duration = Duration::from_millis(300);
 /// Threads that use less than this fraction of the servers' CPU time are left out of the report.
 const THREAD_SHARE_MIN: f64 = 0.005;
 
-#[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
-struct Load {
-    clients: usize,
-    /// The nodes that clients connect to: 0 is the leader, 1 and 2 are the followers.
-    nodes: &'static [usize],
-}
-
 struct Scenario {
     name: &'static str,
     rakit: Load,
-    protocol: Protocol,
-    rows: u32,
     etcd: Load,
 }
 
 const fn alike(name: &'static str, load: Load) -> Scenario {
-    Scenario { name, rakit: load, protocol: Protocol::Http1, rows: 1, etcd: load }
+    Scenario { name, rakit: load, etcd: load }
 }
 
-const CROWD: Load = Load { clients: 64, nodes: &[0, 1, 2] };
+const CROWD: Load = Load::of(64, &[0, 1, 2]);
 const CROWD_NAME: &str = "64 clients";
 const SCENARIOS: [Scenario; 6] = [
-    alike("1 client at the leader", Load { clients: 1, nodes: &[0] }),
-    alike("1 client at a follower", Load { clients: 1, nodes: &[1] }),
+    alike("1 client at the leader", Load::of(1, &[0])),
+    alike("1 client at a follower", Load::of(1, &[1])),
     alike(CROWD_NAME, CROWD),
-    Scenario { protocol: Protocol::Http2, ..alike("64 clients over HTTP/2", CROWD) },
+    Scenario { rakit: Load { protocol: Protocol::Http2, ..CROWD }, ..alike("64 clients over HTTP/2", CROWD) },
     alike("16 clients", Load { clients: 16, ..CROWD }),
     Scenario {
-        rakit: Load { clients: 4, ..CROWD },
-        rows: 100,
+        rakit: Load { clients: 4, rows: 100, ..CROWD },
         ..alike("batches of 100 from 4 clients, etcd 64 clients", CROWD)
     },
 ];
@@ -69,7 +57,7 @@ struct Turn {
     server_us: u64,
     own_us: u64,
     threads: Threads,
-    flushes: Option<u64>,
+    flushes: Option<f64>,
 }
 
 impl Turn {
@@ -122,60 +110,36 @@ async fn idle_percent(pids: &[i32], time: Duration) -> f64 {
     number(threads_since(&before, pids).values().sum()) / 3.0 / time.as_secs_f64() / 10_000.0
 }
 
-async fn turn<W: Writer>(
-    writers: &mut [W],
-    time: Duration,
-    pids: &[i32],
-    flushes: impl AsyncFn() -> Option<u64>,
-) -> Turn {
+async fn turn(system: &System, writers: &mut [Client<'_>], time: Duration, pids: &[i32]) -> Turn {
     drop(drive(writers, WARM_UP).await);
     let own = [i32::try_from(std::process::id()).expect("a process id")];
     let used_us = |pids: &[i32]| pids.iter().filter_map(|pid| process::cpu_ms(*pid)).sum::<u64>() * 1_000;
-    let flushed_before = flushes().await;
+    let flushed_before = system.flushes().await;
     let before = (threads(pids), used_us(pids), used_us(&own));
     let sample = drive(writers, time).await;
     let (server_us, own_us) = (used_us(pids) - before.1, used_us(&own) - before.2);
     let mut threads = threads_since(&before.0, pids);
     // Assign the remaining CPU time to threads that have exited, such as the threads that recompute vote totals.
     threads.insert("(exited)".to_owned(), server_us.saturating_sub(threads.values().sum()));
-    let flushes = flushes().await.zip(flushed_before).map(|(after, before)| after - before);
+    let flushes = system.flushes().await.zip(flushed_before).map(|(after, before)| after - before);
     Turn { sample, server_us, own_us, threads, flushes }
 }
 
-async fn rakit_round(folder: &Path, scenarios: &[&Scenario], time: Duration) -> Round {
-    let rakit = Rakit::start_with_villages(folder, &forms::villages()).await;
-    let pids: Vec<i32> = (0..3).filter_map(|node| rakit.cluster.pid(node)).collect();
-    let (authorization, mut stations) = (rakit.authorization(), forms::stations());
+/// Measures each load, and stops the system. A load that is listed twice is measured once.
+async fn round(system: System, loads: &[Load], time: Duration) -> Round {
+    let pids = [0, 1, 2].map(|node| system.pid(node));
+    let mut stations = forms::stations();
     let mut round = Round { idle_percent: idle_percent(&pids, time).await, turns: Vec::new() };
-    for Scenario { name, rakit: load, protocol, rows, .. } in scenarios.iter().copied() {
-        let (protocol, rows) = (*protocol, *rows);
-        let (leader, mut writers) = (rakit.cluster.leader().await, Vec::new());
-        for (share, node) in Share::divide(&mut stations, load.clients).zip(load.nodes.iter().cycle()) {
-            let url = &rakit.cluster.nodes()[(leader + node) % 3].officer;
-            let connection = Connection::open(url, rakit.authority(), protocol).await;
-            writers.push(FormWriter { connection, authorization: &authorization, share, rows });
+    for load in loads {
+        if let Some((_, measured)) = loads.iter().zip(&round.turns).find(|(earlier, _)| *earlier == load) {
+            round.turns.push(measured.clone());
+            continue;
         }
-        eprintln!("measuring {name}");
-        round.turns.push(turn(&mut writers, time, &pids, async || rakit.flushes().await).await);
+        eprintln!("measuring {} with {} clients", system.name(), load.clients);
+        let mut writers = system.writers(&mut stations, *load).await;
+        round.turns.push(turn(&system, &mut writers, time, &pids).await);
     }
     round
-}
-
-async fn etcd_round(folder: &Path, scenarios: &[&Scenario], time: Duration) -> Round {
-    let etcd = Etcd::start(folder, Timers::DEFAULT).await.expect("etcd starts: make setup installs it");
-    let pids: Vec<i32> = etcd.pids().filter_map(|pid| i32::try_from(pid).ok()).collect();
-    let (mut stations, mut turns) = (forms::stations(), BTreeMap::new());
-    let idle_percent = idle_percent(&pids, time).await;
-    for load in scenarios.iter().map(|scenario| scenario.etcd).collect::<BTreeSet<_>>() {
-        let (leader, mut writers) = (etcd.leader().await.expect("etcd has a leader"), Vec::new());
-        for (share, node) in Share::divide(&mut stations, load.clients).zip(load.nodes.iter().cycle()) {
-            let url = etcd.url((leader + node) % 3);
-            let connection = Connection::open(&url, &etcd.authority, Protocol::Http2).await;
-            writers.push(PutWriter { connection, share });
-        }
-        turns.insert(load, turn(&mut writers, time, &pids, async || etcd::flushes(&etcd).await).await);
-    }
-    Round { idle_percent, turns: scenarios.iter().map(|scenario| turns[&scenario.etcd].clone()).collect() }
 }
 
 fn record(report: &mut Report, part: &str, name: &str, rakit: &[&Turn], etcd: &[&Turn]) {
@@ -188,7 +152,9 @@ fn record(report: &mut Report, part: &str, name: &str, rakit: &[&Turn], etcd: &[
     pair("latency p50 of a request", "ms", &|turn| turn.latency_ms(0.50));
     pair("latency p99 of a request", "ms", &|turn| turn.latency_ms(0.99));
     pair("load generator's CPU", "us/row", &|turn| turn.per_row(turn.own_us));
-    let flushes = |turn: &Turn| turn.flushes.map_or(f64::NAN, |flushes| turn.per_row(flushes * 1_000));
+    let flushes = |turn: &Turn| {
+        turn.flushes.map_or(f64::NAN, |flushes| flushes * 1_000.0 / f64::from(turn.sample.rows))
+    };
     pair("log flushes, all servers", "per 1,000 rows", &flushes);
     let notable = rakit.iter().flat_map(|turn| {
         turn.threads.iter().filter(|(_, us)| number(**us) > THREAD_SHARE_MIN * number(turn.server_us))
@@ -220,10 +186,12 @@ pub(crate) async fn measure(part: &str, folder: &Path, arguments: &Arguments, re
     };
     let scenarios: Vec<&Scenario> = SCENARIOS.iter().filter(chosen).collect();
     let crowd = scenarios.iter().position(|scenario| scenario.name == CROWD_NAME);
+    let (rakit_loads, etcd_loads): (Vec<_>, Vec<_>) =
+        scenarios.iter().map(|scenario| (scenario.rakit, scenario.etcd)).unzip();
     let (mut rakit, mut etcd, mut postgres) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..arguments.rounds {
-        rakit.push(rakit_round(folder, &scenarios, time).await);
-        etcd.push(etcd_round(folder, &scenarios, time).await);
+        rakit.push(round(System::rakit(folder, None).await, &rakit_loads, time).await);
+        etcd.push(round(System::etcd(folder, None).await, &etcd_loads, time).await);
         if crowd.is_some() {
             postgres.push(postgres::round(folder, time, CROWD.clients, form).await);
         }
