@@ -9,8 +9,9 @@ use tests::client::send;
 use tests::cluster::Cluster;
 use tests::{process, wait};
 
+use crate::load::number;
 use crate::pages::{requests_per_second, rests};
-use crate::report::{Report, Row};
+use crate::report::Report;
 use crate::servers::read_metric;
 
 /// Number of stations in the small and in the full-size test country. The larger number is Indonesia's.
@@ -42,7 +43,7 @@ fn villages(stations: u32) -> Vec<(String, u32)> {
 
 fn mib(pid: i32) -> f64 {
     let kib = process::resident_kib(pid).expect("the node runs");
-    f64::from(u32::try_from(kib).unwrap_or(u32::MAX)) / 1_024.0
+    number(kib) / 1_024.0
 }
 
 /// Measures each country in its own cluster.
@@ -75,13 +76,13 @@ pub(crate) async fn measure(dir: &Path, seconds: u64, report: &mut Report) {
                 let before = process::threads_cpu_ms(pid, SENDERS).expect("the node runs");
                 let got = requests_per_second(&url, None, seconds, pid).await;
                 let used = process::threads_cpu_ms(pid, SENDERS).expect("the node runs") - before;
-                let used = f64::from(u32::try_from(used.max(1)).unwrap_or(u32::MAX));
+                let used = number(used.max(1));
                 senders.push(got.requests * 1_000.0 / used);
                 hits.push(got.per_cpu);
             }
-            report.add(Row::alone(&section, &what, "requests/CPU-s", hits));
+            report.alone(&section, &what, "requests/CPU-s", hits);
             let of_senders = format!("{what}: of the threads that send");
-            report.add(Row::alone(&section, &of_senders, "requests/CPU-s", senders));
+            report.alone(&section, &of_senders, "requests/CPU-s", senders);
         }
         let kept_before = read_metric(&cluster, KEPT).await;
         for (village, _) in villages.iter().take(PAGES) {
@@ -92,15 +93,10 @@ pub(crate) async fn measure(dir: &Path, seconds: u64, report: &mut Report) {
             (read_metric(&cluster, KEPT).await >= kept_before + f64::from(PAGES_MIN)).then_some(())
         })
         .await;
-        report.add(Row::single(&section, "memory of a node before", "MiB", before));
-        report.add(Row::single(
-            &section,
-            &format!("and with {PAGES} pages more that are kept"),
-            "MiB",
-            mib(pid),
-        ));
-        report.add(Row::single(&section, "pages kept then", "", read_metric(&cluster, KEPT).await));
+        report.single(&section, "memory of a node before", "MiB", before);
+        report.single(&section, &format!("and with {PAGES} pages more that are kept"), "MiB", mib(pid));
+        report.single(&section, "pages kept then", "", read_metric(&cluster, KEPT).await);
         let bytes = read_metric(&cluster, KEPT_BYTES).await;
-        report.add(Row::single(&section, "their bodies, in all encodings", "KiB", bytes / 1_024.0));
+        report.single(&section, "their bodies, in all encodings", "KiB", bytes / 1_024.0);
     }
 }

@@ -12,7 +12,7 @@ use futures_util::future::join_all;
 use rustls::ClientConfig;
 use rustls::RootCertStore;
 use rustls::pki_types::ServerName;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::{Instant, sleep, timeout};
@@ -45,39 +45,24 @@ const SLOW_PACE: Duration = Duration::from_secs(3);
 /// Pause after a refusal.
 const AGAIN: Duration = Duration::from_millis(100);
 
-#[derive(Debug, Default, Deserialize, Serialize)]
+#[derive(Default, Serialize)]
 pub(crate) struct FloodTotals {
     /// Pages requested, and how many of them got a 200.
-    pub(crate) asked: u64,
-    pub(crate) answered: u64,
-    /// Answers that asked the client to retry later.
-    pub(crate) put_off: u64,
-    /// `piled` counts the pipelined requests sent; `pile_answers` counts their responses.
-    pub(crate) piled: u64,
-    pub(crate) pile_answers: u64,
-    /// Number of pipelined search requests. `found` counts the ones that got a 200.
-    pub(crate) sought: u64,
-    pub(crate) found: u64,
-    /// Connections that were refused or lost.
-    pub(crate) refused: u64,
-    /// TLS handshakes started.
-    pub(crate) handshakes: u64,
-    /// Slow connections and event streams still open at the end.
-    pub(crate) slow_open: u64,
-    pub(crate) hoarded: u64,
-}
-
-#[derive(Default)]
-struct Counts {
     asked: Cell<u64>,
     answered: Cell<u64>,
+    /// Answers that asked the client to retry later.
     put_off: Cell<u64>,
+    /// `piled` counts the pipelined requests sent; `pile_answers` counts their responses.
     piled: Cell<u64>,
     pile_answers: Cell<u64>,
+    /// Number of pipelined search requests. `found` counts the ones that got a 200.
     sought: Cell<u64>,
     found: Cell<u64>,
+    /// Connections that were refused or lost.
     refused: Cell<u64>,
+    /// TLS handshakes started.
     handshakes: Cell<u64>,
+    /// Slow connections and event streams still open at the end.
     slow_open: Cell<u64>,
     hoarded: Cell<u64>,
 }
@@ -117,7 +102,7 @@ struct FloodGenerator {
     public: Vec<SocketAddr>,
     officers: Vec<SocketAddr>,
     ends: Instant,
-    counts: Counts,
+    counts: FloodTotals,
 }
 
 pub(crate) async fn run(public: &[String], officers: &[String], duration: Duration) -> FloodTotals {
@@ -126,9 +111,8 @@ pub(crate) async fn run(public: &[String], officers: &[String], duration: Durati
         public: parsed(public),
         officers: parsed(officers),
         ends: Instant::now() + duration,
-        counts: Counts::default(),
+        counts: FloodTotals::default(),
     };
-    let crowd = &crowd;
     tokio::join!(
         join_all((0..KEEPERS).map(|number| crowd.keeps(number))),
         join_all((0..PILERS).map(|number| crowd.piles(number))),
@@ -139,20 +123,7 @@ pub(crate) async fn run(public: &[String], officers: &[String], duration: Durati
         join_all((0..HOARDERS).map(|number| crowd.hoards(number))),
         join_all((0..SHAKERS).map(|number| crowd.shakes(number))),
     );
-    let counts = &crowd.counts;
-    FloodTotals {
-        asked: counts.asked.get(),
-        answered: counts.answered.get(),
-        put_off: counts.put_off.get(),
-        piled: counts.piled.get(),
-        pile_answers: counts.pile_answers.get(),
-        sought: counts.sought.get(),
-        found: counts.found.get(),
-        refused: counts.refused.get(),
-        handshakes: counts.handshakes.get(),
-        slow_open: counts.slow_open.get(),
-        hoarded: counts.hoarded.get(),
-    }
+    crowd.counts
 }
 
 impl FloodGenerator {

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Instant;
 
-use crate::load::percentile;
-use crate::report::{Report, Row};
+use crate::load::percentile_ms;
+use crate::report::Report;
 
 const FLUSHES: usize = 1_000;
 const BLOCK: [u8; 4096] = [0x5a; 4096];
@@ -30,8 +30,8 @@ pub(crate) fn measure(folder: &Path, report: &mut Report) {
         micros.push(u32::try_from(started.elapsed().as_micros()).unwrap_or(u32::MAX));
     }
     for (name, share) in [("p50", 0.50), ("p99", 0.99)] {
-        let value = f64::from(percentile(&mut micros, share)) / 1_000.0;
-        report.add(Row::single("disk", &format!("append 4 KiB and fdatasync, {name}"), "ms", value));
+        let value = percentile_ms(&micros, share);
+        report.single("disk", &format!("append 4 KiB and fdatasync, {name}"), "ms", value);
     }
 }
 

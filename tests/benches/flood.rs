@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use kit::flood::{Flood, Listener};
 use reqwest::Client;
+use serde_json::Value;
 use tests::process;
 use tokio::process::Command;
 
-use crate::crowd::FloodTotals;
-use crate::load::{Sample, percentile};
+use crate::load::{Sample, number, percentile_ms};
 use crate::officers::{forms, report_latency};
-use crate::report::{Report, Row};
+use crate::report::Report;
 use crate::servers::{Rakit, read_metric};
 
 /// Number of officers, and the number of forms that they send per second in total.
@@ -74,7 +74,7 @@ async fn readers(rakit: &Rakit, seconds: u64) -> ReaderSample {
 }
 
 /// Runs the flood at the lowest priority and returns its counters.
-async fn crowd(rakit: &Rakit, seconds: u64) -> FloodTotals {
+async fn crowd(rakit: &Rakit, seconds: u64) -> Value {
     let program = std::env::current_exe().expect("the path of this program");
     let host = |url: &str| url.rsplit('/').next().expect("a host").to_owned();
     let nodes = rakit.cluster.nodes();
@@ -104,24 +104,22 @@ async fn crowd(rakit: &Rakit, seconds: u64) -> FloodTotals {
 fn memory_mib(rakit: &Rakit) -> f64 {
     let kib =
         (0..3).filter_map(|node| process::resident_kib_max(rakit.cluster.pid(node)?)).max().unwrap_or(0);
-    f64::from(u32::try_from(kib).unwrap_or(u32::MAX)) / 1_024.0
+    number(kib) / 1_024.0
 }
 
 /// Floods each listener in turn with requests for its most expensive paths.
-async fn each_listener(rakit: &Rakit, seconds: u64, quiet: &mut Sample, report: &mut Report) {
+async fn each_listener(rakit: &Rakit, seconds: u64, quiet: &Sample, report: &mut Report) {
     let authority = std::fs::read(rakit.cluster.authority_path()).expect("the authority");
     for listener in Listener::ALL {
         let flood = Flood::start(listener, rakit.cluster.nodes(), &authority).expect("a flood");
-        let mut flooded = forms(rakit, FORMS, OFFICERS, seconds).await;
+        let flooded = forms(rakit, FORMS, OFFICERS, seconds).await;
         let what = format!("officers, {listener:?} flooded");
         report.note(format!("{what}: {} requests", flood.requests()));
         drop(flood);
-        report_latency("flood", &what, &mut flooded, report);
+        report_latency("flood", &what, &flooded, report);
         for (name, share) in [("median", 0.5), ("99 %", 0.99)] {
-            let [quiet, flooded] =
-                [&mut *quiet, &mut flooded].map(|sample| percentile(&mut sample.micros, share));
-            let ratio = f64::from(flooded) / f64::from(quiet.max(1));
-            report.add(Row::single("flood", &format!("{what}: {name} to quiet"), "x", ratio));
+            let ratio = percentile_ms(&flooded.micros, share) / percentile_ms(&quiet.micros, share);
+            report.single("flood", &format!("{what}: {name} to quiet"), "x", ratio);
         }
     }
 }
@@ -129,30 +127,28 @@ async fn each_listener(rakit: &Rakit, seconds: u64, quiet: &mut Sample, report: 
 /// Measures a quiet period, then a flood of the same length.
 pub(crate) async fn measure(rakit: &Rakit, seconds: u64, report: &mut Report) {
     let part = "flood";
-    let millis = |micros: u32| f64::from(micros) / 1_000.0;
-    let single = |what: &str, unit: &str, value: f64| Row::single(part, what, unit, value);
-    let (mut quiet, mut calm) = tokio::join!(forms(rakit, FORMS, OFFICERS, seconds), readers(rakit, seconds));
+    let (quiet, calm) = tokio::join!(forms(rakit, FORMS, OFFICERS, seconds), readers(rakit, seconds));
     let before = (read_metric(&rakit.cluster, "rakit_raft_term").await, memory_mib(rakit));
-    let (mut flooded, mut pressed, done) =
+    let (flooded, pressed, done) =
         tokio::join!(forms(rakit, FORMS, OFFICERS, seconds), readers(rakit, seconds), crowd(rakit, seconds));
     let after = (read_metric(&rakit.cluster, "rakit_raft_term").await, memory_mib(rakit));
-    for (what, sample) in [("officers, quiet", &mut quiet), ("officers, flooded", &mut flooded)] {
+    for (what, sample) in [("officers, quiet", &quiet), ("officers, flooded", &flooded)] {
         report_latency(part, &format!("{what}: {FORMS} forms due a second by {OFFICERS}"), sample, report);
     }
-    each_listener(rakit, seconds, &mut quiet, report).await;
-    let quiet = percentile(&mut quiet.micros, 0.99).max(1);
-    let flooded = percentile(&mut flooded.micros, 0.99);
-    report.add(single("officers, 99 %, flooded to quiet", "x", f64::from(flooded) / f64::from(quiet)));
-    for (what, read) in [("readers, quiet", &mut calm), ("readers, flooded", &mut pressed)] {
-        let row = |name: &str, unit: &str, value| single(&format!("{what}: {name}"), unit, value);
-        report.add(row("served", "", f64::from(read.served.rows)));
-        report.add(row("median", "ms", millis(percentile(&mut read.served.micros, 0.5))));
-        report.add(row("99 %", "ms", millis(percentile(&mut read.served.micros, 0.99))));
-        report.add(row("refused", "", f64::from(read.refused)));
-        report.add(row("gave up", "", f64::from(read.gave_up)));
+    each_listener(rakit, seconds, &quiet, report).await;
+    let ratio = percentile_ms(&flooded.micros, 0.99) / percentile_ms(&quiet.micros, 0.99);
+    report.single(part, "officers, 99 %, flooded to quiet", "x", ratio);
+    for (what, read) in [("readers, quiet", &calm), ("readers, flooded", &pressed)] {
+        let mut row =
+            |name: &str, unit: &str, value| report.single(part, &format!("{what}: {name}"), unit, value);
+        row("served", "", f64::from(read.served.rows));
+        row("median", "ms", percentile_ms(&read.served.micros, 0.5));
+        row("99 %", "ms", percentile_ms(&read.served.micros, 0.99));
+        row("refused", "", f64::from(read.refused));
+        row("gave up", "", f64::from(read.gave_up));
     }
-    report.add(single("terms begun under the flood", "", after.0 - before.0));
-    report.add(single("most memory of a node, quiet", "MiB", before.1));
-    report.add(single("most memory of a node, flooded", "MiB", after.1));
-    report.note(format!("flood for {seconds} s: {done:?}"));
+    report.single(part, "terms begun under the flood", "", after.0 - before.0);
+    report.single(part, "most memory of a node, quiet", "MiB", before.1);
+    report.single(part, "most memory of a node, flooded", "MiB", after.1);
+    report.note(format!("flood for {seconds} s: {done}"));
 }

@@ -15,8 +15,9 @@ use tests::process;
 use tokio::time::Instant;
 
 use crate::Arguments;
+use crate::load::number;
 use crate::photo_cluster::PhotoCluster;
-use crate::report::{Report, Row};
+use crate::report::Report;
 
 /// The size to which the entry app scales a photo.
 const SIDES: (u32, u32) = (1_600, 1_200);
@@ -71,10 +72,6 @@ fn children_ms() -> f64 {
     fields[13..15].iter().map(|ticks| ticks.parse::<f64>().unwrap() * 10.0).sum()
 }
 
-pub(crate) fn number(count: impl TryInto<u32>) -> f64 {
-    count.try_into().map_or(f64::NAN, f64::from)
-}
-
 pub(crate) async fn upload(officer: &Officer, body: Body) -> u16 {
     let request = officer.request(Method::POST, "/api/v1/attachments").header("Content-Type", "image/jpeg");
     send(request.timeout(Duration::from_mins(3)).body(body)).await.map_or(0, |answer| answer.status)
@@ -113,15 +110,9 @@ impl PhotoCluster {
             reference.push((children_ms() - before) / count);
         }
         let [nodes, scanner, store] = costs;
-        report.add(Row::alone(&self.part, "photos a second", "1/s", rates));
-        report.add(Row::pair(
-            &self.part,
-            "CPU time of all nodes, against djpeg and cjpeg",
-            "ms",
-            nodes,
-            reference,
-        ));
-        report.add(Row::alone(&self.part, "CPU time of the scanner", "ms", scanner));
-        report.add(Row::alone(&self.part, "CPU time of the object store", "ms", store));
+        report.alone(&self.part, "photos a second", "1/s", rates);
+        report.pair(&self.part, "CPU time of all nodes, against djpeg and cjpeg", "ms", nodes, reference);
+        report.alone(&self.part, "CPU time of the scanner", "ms", scanner);
+        report.alone(&self.part, "CPU time of the object store", "ms", store);
     }
 }

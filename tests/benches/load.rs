@@ -1,8 +1,10 @@
-//! Closed-loop load: each client sends the next request when the last one was answered.
+//! Drives clients in a closed or an open loop, and turns their latencies into figures.
 
+use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use futures_util::StreamExt as _;
+use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 
 pub(crate) trait Writer {
@@ -22,11 +24,36 @@ pub(crate) struct Sample {
     pub(crate) seconds: f64,
 }
 
+/// Closed loop: each client sends the next request when the last one was answered.
 pub(crate) async fn drive<W: Writer>(writers: &mut [W], time: Duration) -> Sample {
     let started = Instant::now();
     let deadline = started + time;
     let parts: FuturesUnordered<_> = writers.iter_mut().map(|writer| one(writer, deadline)).collect();
     Sample::joined(parts.collect().await, started)
+}
+
+/// Open loop: requests are due at a steady rate, and each goes to any client that is idle. `send` gets the request's
+/// number. Latency counts from the due time, so a stall shows in every request that it delays.
+pub(crate) async fn drive_at_rate<C>(
+    clients: impl IntoIterator<Item = C>,
+    per_second: u32,
+    seconds: u64,
+    send: impl AsyncFn(&mut C, usize) -> Result<u32, String>,
+) -> Sample {
+    let all = per_second * u32::try_from(seconds).expect("a run of some minutes");
+    let began = Instant::now();
+    let taken = Cell::new(0);
+    let run = async |mut client: C| {
+        let mut sample = Sample::default();
+        while taken.get() < all {
+            let number = taken.replace(taken.get() + 1);
+            let due = began + Duration::from_secs(1) * number / per_second;
+            tokio::time::sleep_until(due.into()).await;
+            sample.add(due, send(&mut client, number.try_into().expect("a small number")).await);
+        }
+        sample
+    };
+    Sample::joined(join_all(clients.into_iter().map(run)).await, began)
 }
 
 impl Sample {
@@ -67,10 +94,16 @@ async fn one<W: Writer>(writer: &mut W, deadline: Instant) -> Sample {
     sample
 }
 
-/// A percentile of the values, or 0 if there are none. `share` ranges from 0 to 1.
-pub(crate) fn percentile(values: &mut [u32], share: f64) -> u32 {
-    values.sort_unstable();
-    let last = u32::try_from(values.len().saturating_sub(1)).unwrap_or(u32::MAX);
-    let place = (f64::from(last) * share).round();
-    values.iter().zip(0_u32..).find(|(_, index)| f64::from(*index) >= place).map_or(0, |(value, _)| *value)
+/// A percentile of latencies in microseconds, as milliseconds; 0 if there are none. `share` ranges from 0 to 1.
+pub(crate) fn percentile_ms(micros: &[u32], share: f64) -> f64 {
+    let mut sorted = micros.to_vec();
+    sorted.sort_unstable();
+    let place = (number(sorted.len().saturating_sub(1)) * share).round();
+    let found = sorted.into_iter().enumerate().find(|(index, _)| number(*index) >= place);
+    found.map_or(0.0, |(_, micros)| f64::from(micros) / 1_000.0)
+}
+
+/// A count as a figure; not a number if it exceeds 32 bits.
+pub(crate) fn number(count: impl TryInto<u32>) -> f64 {
+    count.try_into().map_or(f64::NAN, f64::from)
 }

@@ -157,17 +157,11 @@ async fn main() {
     }
     if wanted("forms") || wanted("logins") {
         let rakit = servers::Rakit::start(&arguments.dir).await;
-        let asked = officers::OfficerLoad {
-            forms: arguments.forms,
-            clients: arguments.clients,
-            sign_ins: arguments.logins,
-            seconds: arguments.duration,
-        };
         if wanted("forms") {
-            officers::measure_forms(&rakit, &asked, &mut report).await;
+            officers::measure_forms(&rakit, &arguments, &mut report).await;
         }
         if wanted("logins") {
-            officers::measure_sign_ins(&rakit, &asked, &mut report).await;
+            officers::measure_sign_ins(&rakit, &arguments, &mut report).await;
         }
     }
     if wanted("country") {

@@ -19,9 +19,9 @@ use tests::pictures::sha256;
 use tests::{files, process, program, wait};
 
 use crate::Arguments;
-use crate::intake::number;
+use crate::load::number;
 use crate::photo_cluster::{PhotoCluster, stations};
-use crate::report::{Report, Row};
+use crate::report::Report;
 
 /// The number of photos that the large count is compared with.
 const FEW: u32 = 1_000;
@@ -46,22 +46,20 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
         // The probes use the first and the last node, so the last one is replaced after them.
         for (photos, old) in [(0..FEW, 1), (FEW..arguments.photos, directories.len() - 1)] {
             let when = format!("{} photos", photos.end);
-            let row = |what: &str, unit: &str, value: f64| {
-                Row::single(&setup.part, &format!("{when}: {what}"), unit, value)
-            };
+            let label = |what: &str| format!("{when}: {what}");
             let began = Instant::now();
             add_forms(&setup, photos.start / PHOTOS_PER_FORM..photos.end / PHOTOS_PER_FORM, &directories)
                 .await;
-            report.add(row("storing and naming them", "s", began.elapsed().as_secs_f64()));
+            report.single(&setup.part, &label("storing and naming them"), "s", began.elapsed().as_secs_f64());
             setup.probe(&when, &mut stations, report).await;
 
             let began = Instant::now();
             let backups = setup.cluster.folder().join(format!("backups-{old}"));
             let ops = &setup.cluster.nodes()[0].ops;
             let backup = program::rakit(["backup", files::text(&backups), "--ops", ops, "--json"]).await;
-            report.add(row("a backup without photos", "s", began.elapsed().as_secs_f64()));
+            report.single(&setup.part, &label("a backup without photos"), "s", began.elapsed().as_secs_f64());
             let bytes = backup.expect_code(0).json()["bytes"].as_f64().expect("a size");
-            report.add(row("size of that backup", "MB", bytes / 1e6));
+            report.single(&setup.part, &label("size of that backup"), "MB", bytes / 1e6);
 
             setup.cluster.kill(old).await;
             let began = Instant::now();
@@ -71,9 +69,14 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
                 program::rakit(["node", "replace", &ids[0], &ids[1], "--ops", ops]).await.done().then_some(())
             };
             wait::until_within(CATCH_UP_MAX, "the replacement of a voter", replace).await;
-            report.add(row("replacing a dead voter", "s", began.elapsed().as_secs_f64()));
+            report.single(&setup.part, &label("replacing a dead voter"), "s", began.elapsed().as_secs_f64());
             let peak_kib = process::resident_kib_max(process.id().cast_signed()).expect("the node runs");
-            report.add(row("peak memory of the new voter", "MiB", number(peak_kib / 1_024)));
+            report.single(
+                &setup.part,
+                &label("peak memory of the new voter"),
+                "MiB",
+                number(peak_kib / 1_024),
+            );
             directories[old] = new.dir;
             guests.push(process);
         }

@@ -1,10 +1,6 @@
 //! Puts two kinds of load on the officer listener. In one, many clients send forms at a fixed rate. In the other, a
 //! burst of sign-ins with activation codes arrives while forms are written.
-//!
-//! Invariant: the load is open-loop. Latency counts from the time a request was due, so a stall shows in every request
-//! that it delays.
 
-use std::cell::Cell;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::{Duration, Instant};
 
@@ -17,8 +13,9 @@ use tests::client::{Officer, send};
 use tests::pictures::hex;
 use uuid::Uuid;
 
-use crate::load::{Sample, Writer, percentile};
-use crate::report::{Report, Row};
+use crate::Arguments;
+use crate::load::{Sample, Writer, drive_at_rate, number, percentile_ms};
+use crate::report::Report;
 use crate::servers::Rakit;
 
 /// Crockford's base 32, the alphabet of activation codes.
@@ -31,66 +28,20 @@ const SIGN_INS_MAX: usize = 400;
 /// Number of sessions to revoke when measuring how soon all nodes refuse a revoked session.
 const REVOCATIONS: u32 = 20;
 
-pub(crate) struct OfficerLoad {
-    pub(crate) forms: u32,
-    pub(crate) clients: usize,
-    pub(crate) sign_ins: u32,
-    /// Duration of each measurement.
-    pub(crate) seconds: u64,
-}
-
-/// A schedule of requests at a steady rate. The next request goes to any client that is idle.
-pub(crate) struct Arrivals {
-    pub(crate) began: Instant,
-    per_second: u32,
-    all: u32,
-    taken: Cell<u32>,
-}
-
-impl Arrivals {
-    pub(crate) fn new(per_second: u32, seconds: u64) -> Self {
-        let all = per_second * u32::try_from(seconds).expect("a bench of some minutes");
-        Self { began: Instant::now(), per_second, all, taken: Cell::new(0) }
-    }
-
-    /// Waits until the next request is due. Returns its number and due time.
-    pub(crate) async fn next(&self) -> Option<(u32, Instant)> {
-        let number = self.taken.get();
-        if number >= self.all {
-            return None;
-        }
-        self.taken.set(number + 1);
-        let due = self.began + Duration::from_secs(1) * number / self.per_second;
-        tokio::time::sleep_until(due.into()).await;
-        Some((number, due))
-    }
-}
-
 /// Sends forms at a fixed rate from `clients` clients, spread over all nodes.
 pub(crate) async fn forms(rakit: &Rakit, per_second: u32, clients: usize, seconds: u64) -> Sample {
-    let mut writers = rakit.writers(clients, &[0, 1, 2]);
-    let arrivals = Arrivals::new(per_second, seconds);
-    let one = async |writer: &mut crate::servers::FormWriter| {
-        let mut sample = Sample::default();
-        while let Some((_, due)) = arrivals.next().await {
-            let outcome = writer.write().await;
-            sample.add(due, outcome);
-        }
-        sample
-    };
-    let parts = join_all(writers.iter_mut().map(one)).await;
-    Sample::joined(parts, arrivals.began)
+    let writers = rakit.writers(clients, &[0, 1, 2]);
+    drive_at_rate(writers, per_second, seconds, async |writer, _| writer.write().await).await
 }
 
-pub(crate) fn report_latency(part: &str, what: &str, sample: &mut Sample, report: &mut Report) {
-    let millis = |micros: u32| f64::from(micros) / 1_000.0;
+pub(crate) fn report_latency(part: &str, what: &str, sample: &Sample, report: &mut Report) {
     let mut row = |name: &str, unit: &str, value: f64| {
-        report.add(Row::single(part, &format!("{what}: {name}"), unit, value));
+        report.single(part, &format!("{what}: {name}"), unit, value);
     };
     row("answered", "/s", f64::from(sample.rows) / sample.seconds);
-    row("median", "ms", millis(percentile(&mut sample.micros, 0.5)));
-    row("99 %", "ms", millis(percentile(&mut sample.micros, 0.99)));
-    row("worst", "ms", millis(percentile(&mut sample.micros, 1.0)));
+    row("median", "ms", percentile_ms(&sample.micros, 0.5));
+    row("99 %", "ms", percentile_ms(&sample.micros, 0.99));
+    row("worst", "ms", percentile_ms(&sample.micros, 1.0));
     row("failed", "", f64::from(sample.failures));
     if let Some(reason) = &sample.reason {
         report.note(format!("{part}, {what}: {reason}"));
@@ -98,18 +49,12 @@ pub(crate) fn report_latency(part: &str, what: &str, sample: &mut Sample, report
 }
 
 /// Measures the latency of forms at the requested rate, and the nodes' processor time.
-pub(crate) async fn measure_forms(rakit: &Rakit, asked: &OfficerLoad, report: &mut Report) {
+pub(crate) async fn measure_forms(rakit: &Rakit, asked: &Arguments, report: &mut Report) {
     let cpu = rakit.cpu_ms();
-    let mut sample = forms(rakit, asked.forms, asked.clients, asked.seconds).await;
+    let sample = forms(rakit, asked.forms, asked.clients, asked.duration).await;
     let part = format!("forms, {} clients on 3 nodes", asked.clients);
-    report_latency(
-        &part,
-        &format!("{} due a second for {} s", asked.forms, asked.seconds),
-        &mut sample,
-        report,
-    );
-    let spent = u32::try_from(rakit.cpu_ms() - cpu).unwrap_or(u32::MAX);
-    report.add(Row::single(&part, "nodes' processor time", "s", f64::from(spent) / 1_000.0));
+    report_latency(&part, &format!("{} due a second for {} s", asked.forms, asked.duration), &sample, report);
+    report.single(&part, "nodes' processor time", "s", number(rakit.cpu_ms() - cpu) / 1_000.0);
 }
 
 /// An activation code and its stored hash.
@@ -165,54 +110,38 @@ async fn sign_in_burst(
 ) -> Sample {
     let clients = strangers(rakit.authority());
     let nodes = rakit.cluster.nodes();
-    let arrivals = Arrivals::new(per_second, seconds);
-    let one = async |_: usize| {
-        let mut sample = Sample::default();
-        while let Some((number, due)) = arrivals.next().await {
-            let place = usize::try_from(number).expect("a small number");
-            let (username, letters) = &accounts[place];
-            let url = format!("{}/api/v1/session", nodes[place % nodes.len()].officer);
-            let request = clients[place % clients.len()].post(url);
-            let outcome = send(request.json(&json!({"username": username, "code": letters}))).await;
-            let outcome = outcome.and_then(|answer| match answer.status {
-                201 => Ok(1),
-                status => Err(format!("{status} {}", answer.text)),
-            });
-            sample.add(due, outcome);
-        }
-        sample
-    };
-    let parts = join_all((0..SIGN_INS_MAX).map(one)).await;
-    Sample::joined(parts, arrivals.began)
+    drive_at_rate(0..SIGN_INS_MAX, per_second, seconds, async |_, place| {
+        let (username, letters) = &accounts[place];
+        let url = format!("{}/api/v1/session", nodes[place % nodes.len()].officer);
+        let request = clients[place % clients.len()].post(url);
+        let answer = send(request.json(&json!({"username": username, "code": letters}))).await?;
+        if answer.status == 201 { Ok(1) } else { Err(format!("{} {}", answer.status, answer.text)) }
+    })
+    .await
 }
 
 /// Measures write latency without other load, then during a burst of sign-ins from many addresses. Also measures how
 /// long a session revocation takes to reach all nodes.
-pub(crate) async fn measure_sign_ins(rakit: &Rakit, asked: &OfficerLoad, report: &mut Report) {
+pub(crate) async fn measure_sign_ins(rakit: &Rakit, asked: &Arguments, report: &mut Report) {
     const WRITES: u32 = 50;
     let part = "sign-ins by code";
-    let seconds = u32::try_from(asked.seconds).expect("some minutes");
-    let accounts = accounts(rakit, asked.sign_ins * seconds).await;
-    let mut quiet = forms(rakit, WRITES, 20, 10).await;
-    report_latency(part, &format!("{WRITES} forms a second, nothing else"), &mut quiet, report);
-    let (mut writes, mut sign_ins) = tokio::join!(
-        forms(rakit, WRITES, 20, asked.seconds),
-        sign_in_burst(rakit, &accounts, asked.sign_ins, asked.seconds),
+    let seconds = u32::try_from(asked.duration).expect("some minutes");
+    let accounts = accounts(rakit, asked.logins * seconds).await;
+    let quiet = forms(rakit, WRITES, 20, 10).await;
+    report_latency(part, &format!("{WRITES} forms a second, nothing else"), &quiet, report);
+    let (writes, sign_ins) = tokio::join!(
+        forms(rakit, WRITES, 20, asked.duration),
+        sign_in_burst(rakit, &accounts, asked.logins, asked.duration),
     );
-    report_latency(part, &format!("{WRITES} forms a second, during the sign-ins"), &mut writes, report);
-    let what = format!("{} due a second for {seconds} s from {ADDRESSES} addresses", asked.sign_ins);
-    report_latency(part, &what, &mut sign_ins, report);
+    report_latency(part, &format!("{WRITES} forms a second, during the sign-ins"), &writes, report);
+    let what = format!("{} due a second for {seconds} s from {ADDRESSES} addresses", asked.logins);
+    report_latency(part, &what, &sign_ins, report);
     let mut micros = Vec::new();
     for _ in 0..REVOCATIONS {
         micros.push(revoked(rakit).await);
     }
-    let millis = f64::from(percentile(&mut micros, 1.0)) / 1_000.0;
-    report.add(Row::single(
-        part,
-        &format!("{REVOCATIONS} sessions ended: every node refuses, worst"),
-        "ms",
-        millis,
-    ));
+    let millis = percentile_ms(&micros, 1.0);
+    report.single(part, &format!("{REVOCATIONS} sessions ended: every node refuses, worst"), "ms", millis);
 }
 
 /// Revokes a session. Returns how long the slowest node kept accepting the token, in microseconds. The time counts from

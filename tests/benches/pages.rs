@@ -4,7 +4,6 @@ use std::path::Path;
 use std::process::{Child, Stdio};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use reqwest::Client;
 use tempfile::TempDir;
 use tests::client::send;
@@ -13,9 +12,8 @@ use tokio::net::TcpStream;
 use tokio::process::Command;
 
 use crate::Arguments;
-use crate::load::{Sample, percentile};
-use crate::officers::Arrivals;
-use crate::report::{Report, Row};
+use crate::load::{Sample, drive_at_rate, number, percentile_ms};
+use crate::report::Report;
 use crate::servers::Rakit;
 use crate::wire::HttpConnection;
 
@@ -123,8 +121,8 @@ pub(crate) async fn requests_per_second(url: &str, tag: Option<&str>, seconds: u
         printed.lines().find_map(requests_and_bytes).unwrap_or_else(|| panic!("wrk said: {printed}"));
     WrkResult {
         requests,
-        per_cpu: requests * 1_000.0 / f64::from(u32::try_from(used.max(1)).unwrap_or(u32::MAX)),
-        rate: requests / f64::from(u32::try_from(seconds).unwrap_or(u32::MAX)),
+        per_cpu: requests * 1_000.0 / number(used.max(1)),
+        rate: requests / number(seconds),
         bytes: bytes / requests,
     }
 }
@@ -171,25 +169,16 @@ const LINES: u32 = 64;
 async fn at_half(url: &str, per_second: u32, seconds: u64) -> Sample {
     let rest = url.strip_prefix("http://").expect("in the clear");
     let (host, path) = rest.split_at(rest.find('/').expect("a path"));
-    let arrivals = Arrivals::new(per_second.max(1), seconds);
-    let one = async |_: u32| {
-        let mut line = HttpConnection::new(TcpStream::connect(host).await.expect("a connection"));
-        let mut sample = Sample::default();
-        while let Some((_, due)) = arrivals.next().await {
-            let outcome = match line.ask(path).await {
-                Some(200) => Ok(1),
-                other => Err(format!("{other:?}")),
-            };
-            let ended = outcome.is_err();
-            sample.add(due, outcome);
-            if ended {
-                line = HttpConnection::new(TcpStream::connect(host).await.expect("a connection"));
-            }
-        }
-        sample
-    };
-    let parts = join_all((0..LINES).map(one)).await;
-    Sample::joined(parts, arrivals.began)
+    let mut lines = Vec::new();
+    for _ in 0..LINES {
+        lines.push(HttpConnection::new(TcpStream::connect(host).await.expect("a connection")));
+    }
+    drive_at_rate(lines, per_second.max(1), seconds, async |line, _| {
+        let status = line.ask(path).await;
+        assert_eq!(status, Some(200), "{url}");
+        Ok(1)
+    })
+    .await
 }
 
 /// One page to compare.
@@ -266,7 +255,7 @@ pub(crate) async fn measure(rakit: &Rakit, arguments: &Arguments, report: &mut R
             ours.push(mine.per_cpu);
             theirs.push(its.per_cpu);
         }
-        report.add(Row::pair(section, &target.name, "requests/CPU-s", ours, theirs));
+        report.pair(section, &target.name, "requests/CPU-s", ours, theirs);
         if !target.unchanged && !rakit.tls {
             steady(target, reached / 2.0, arguments.seconds, report).await;
         }
@@ -276,15 +265,9 @@ pub(crate) async fn measure(rakit: &Rakit, arguments: &Arguments, report: &mut R
 /// Measures the latency of one page at a steady request rate.
 async fn steady(target: &Target, per_second: f64, seconds: u64, report: &mut Report) {
     let rate: u32 = format!("{per_second:.0}").parse().expect("some ten thousands");
-    let mut sample = at_half(&target.rakit, rate, seconds).await;
-    assert_eq!(sample.failures, 0, "{:?}", sample.reason);
+    let sample = at_half(&target.rakit, rate, seconds).await;
     for (name, share) in [("median", 0.5), ("99 %", 0.99)] {
-        let millis = f64::from(percentile(&mut sample.micros, share)) / 1_000.0;
-        report.add(Row::single(
-            "pages",
-            &format!("{}: {rate}/s, open loop, {name}", target.name),
-            "ms",
-            millis,
-        ));
+        let millis = percentile_ms(&sample.micros, share);
+        report.single("pages", &format!("{}: {rate}/s, open loop, {name}", target.name), "ms", millis);
     }
 }

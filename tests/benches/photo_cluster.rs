@@ -13,8 +13,8 @@ use tests::pictures::photo;
 use tests::{process, wait};
 
 use crate::Arguments;
-use crate::load::percentile;
-use crate::report::{Report, Row};
+use crate::load::{number, percentile_ms};
+use crate::report::Report;
 
 /// Number of photos in one measurement of latency.
 const PROBES: u32 = 12;
@@ -106,19 +106,17 @@ impl PhotoCluster {
     /// Resident memory of the node that uses the most.
     pub(crate) fn memory_mib(&self) -> f64 {
         let kib = self.node_pids().filter_map(process::resident_kib).max().unwrap_or_default();
-        u32::try_from(kib / 1024).map_or(f64::NAN, f64::from)
+        number(kib / 1024)
     }
 
     /// Reports the latency of photos and the nodes' memory.
     pub(crate) async fn probe(&self, when: &str, stations: &mut Vec<String>, report: &mut Report) {
-        let (mut uploads, mut fetches) = self.time_photos(stations).await;
-        let millis = |micros: u32| f64::from(micros) / 1_000.0;
+        let (uploads, fetches) = self.time_photos(stations).await;
         let at = |what: &str| format!("{when}: {what}");
-        let mut row =
-            |what: &str, unit: &str, value: f64| report.add(Row::single(&self.part, &at(what), unit, value));
-        row("photo uploaded, median", "ms", millis(percentile(&mut uploads, 0.5)));
-        row("photo fetched, median", "ms", millis(percentile(&mut fetches, 0.5)));
-        row("photo fetched, 95 %", "ms", millis(percentile(&mut fetches, 0.95)));
+        let mut row = |what: &str, unit: &str, value: f64| report.single(&self.part, &at(what), unit, value);
+        row("photo uploaded, median", "ms", percentile_ms(&uploads, 0.5));
+        row("photo fetched, median", "ms", percentile_ms(&fetches, 0.5));
+        row("photo fetched, 95 %", "ms", percentile_ms(&fetches, 0.95));
         row("most memory of a node", "MiB", self.memory_mib());
     }
 }

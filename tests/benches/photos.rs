@@ -13,9 +13,9 @@ use tests::pictures::pdf;
 use tests::process;
 
 use crate::Arguments;
-use crate::load::percentile;
+use crate::load::{number, percentile_ms};
 use crate::photo_cluster::{PhotoCluster, stations};
-use crate::report::{Report, Row};
+use crate::report::Report;
 
 /// Size of each document that is uploaded to fill the store. It is just below the upload limit.
 const FILLING_BYTES: usize = 9_500_000;
@@ -57,7 +57,9 @@ async fn compare(
         for (cluster, stations, rounds) in &mut sides {
             let documents = cluster.upload_documents(stored..stored + ROUND_DOCUMENTS).await;
             let (uploads, fetches) = cluster.time_photos(stations).await;
-            rounds.push([median_ms(documents), median_ms(uploads), median_ms(fetches), cluster.memory_mib()]);
+            let [documents, uploads, fetches] =
+                [documents, uploads, fetches].map(|micros| percentile_ms(&micros, 0.5));
+            rounds.push([documents, uploads, fetches, cluster.memory_mib()]);
         }
         stored += ROUND_DOCUMENTS;
     }
@@ -66,13 +68,9 @@ async fn compare(
     for (column, (what, unit)) in figures.into_iter().enumerate() {
         let [full, new] =
             sides.each_ref().map(|(.., rounds)| rounds.iter().map(|round| round[column]).collect());
-        report.add(Row::pair(&clusters[0].part, &format!("{what}, against a new cluster"), unit, full, new));
+        report.pair(&clusters[0].part, &format!("{what}, against a new cluster"), unit, full, new);
     }
     stored
-}
-
-fn median_ms(mut micros: Vec<u32>) -> f64 {
-    f64::from(percentile(&mut micros, 0.5)) / 1_000.0
 }
 
 impl PhotoCluster {
@@ -87,13 +85,13 @@ impl PhotoCluster {
         let started = Instant::now();
         let cpu = self.nodes_cpu_ms();
         let first = gigabyte * FILLINGS_PER_GIGABYTE;
-        let median = median_ms(self.upload_documents(first..first + FILLINGS_PER_GIGABYTE).await);
+        let median = percentile_ms(&self.upload_documents(first..first + FILLINGS_PER_GIGABYTE).await, 0.5);
         let seconds = started.elapsed().as_secs_f64();
-        let cpu = u32::try_from(self.nodes_cpu_ms() - cpu).unwrap_or(u32::MAX);
+        let cpu = number(self.nodes_cpu_ms() - cpu);
         let what = |what: &str| format!("gigabyte {}: {what}", gigabyte + 1);
-        report.add(Row::single(part, &what("time to fill it"), "s", seconds));
-        report.add(Row::single(part, &what("nodes' processor time"), "s", f64::from(cpu) / 1_000.0));
-        report.add(Row::single(part, &what("document of 9.5 MB handed in, median"), "ms", median));
+        report.single(part, &what("time to fill it"), "s", seconds);
+        report.single(part, &what("nodes' processor time"), "s", cpu / 1_000.0);
+        report.single(part, &what("document of 9.5 MB handed in, median"), "ms", median);
     }
 
     fn nodes_cpu_ms(&self) -> u64 {
@@ -115,7 +113,7 @@ impl PhotoCluster {
         .await;
         let each =
             started.elapsed().as_secs_f64() * f64::from(FILLINGS_PER_GIGABYTE) / f64::from(documents.max(1));
-        report.add(Row::single(part, "a gigabyte shown to the scanner again", "s", each));
+        report.single(part, "a gigabyte shown to the scanner again", "s", each);
         self.cluster.rakit(&["status"]).await.expect_code(0);
     }
 }

@@ -31,7 +31,7 @@ impl Spread {
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct Row {
+struct Row {
     part: String,
     what: String,
     unit: String,
@@ -42,22 +42,9 @@ pub(crate) struct Row {
 }
 
 impl Row {
-    /// A single measurement without a comparison.
-    pub(crate) fn single(part: &str, what: &str, unit: &str, value: f64) -> Self {
-        Self::alone(part, what, unit, vec![value])
-    }
-
-    /// Repeated measurements without a comparison.
-    pub(crate) fn alone(part: &str, what: &str, unit: &str, values: Vec<f64>) -> Self {
+    fn new(part: &str, what: &str, unit: &str, values: Vec<f64>) -> Self {
         let (part, what, unit) = (part.to_owned(), what.to_owned(), unit.to_owned());
         Self { part, what, unit, rakit: Spread::of(values), peer: None, ratio: None }
-    }
-
-    /// Builds a row that compares Rakit with another system. `rakit` and `peer` each hold one figure per round.
-    pub(crate) fn pair(part: &str, what: &str, unit: &str, rakit: Vec<f64>, peer: Vec<f64>) -> Self {
-        let ratios = rakit.iter().zip(&peer).map(|(rakit, peer)| rakit / peer).collect();
-        let row = Self::alone(part, what, unit, rakit);
-        Self { peer: Some(Spread::of(peer)), ratio: Some(Spread::of(ratios)), ..row }
     }
 }
 
@@ -85,8 +72,25 @@ fn figure(value: f64) -> String {
 }
 
 impl Report {
+    /// Adds a single measurement without a comparison.
+    pub(crate) fn single(&mut self, part: &str, what: &str, unit: &str, value: f64) {
+        self.alone(part, what, unit, vec![value]);
+    }
+
+    /// Adds repeated measurements without a comparison.
+    pub(crate) fn alone(&mut self, part: &str, what: &str, unit: &str, values: Vec<f64>) {
+        self.add(Row::new(part, what, unit, values));
+    }
+
+    /// Adds a comparison of Rakit with another system. `rakit` and `peer` each hold one figure per round.
+    pub(crate) fn pair(&mut self, part: &str, what: &str, unit: &str, rakit: Vec<f64>, peer: Vec<f64>) {
+        let ratios = rakit.iter().zip(&peer).map(|(rakit, peer)| rakit / peer).collect();
+        let row = Row::new(part, what, unit, rakit);
+        self.add(Row { peer: Some(Spread::of(peer)), ratio: Some(Spread::of(ratios)), ..row });
+    }
+
     /// Adds a row and prints progress.
-    pub(crate) fn add(&mut self, row: Row) {
+    fn add(&mut self, row: Row) {
         eprintln!("{}: {} {}", row.what, shown(row.rakit), row.peer.map(shown).unwrap_or_default());
         self.rows.push(row);
     }

@@ -14,8 +14,8 @@ use tests::process;
 use crate::Arguments;
 use crate::connection::Protocol;
 use crate::forms::{self, Share, Station};
-use crate::load::{Sample, Writer as _, drive, percentile};
-use crate::report::{Report, Row, Spread};
+use crate::load::{Sample, Writer as _, drive, percentile_ms};
+use crate::report::{Report, Spread};
 use crate::system::{Load, System};
 
 /// Unmeasured load that opens the streams between the nodes.
@@ -70,7 +70,7 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
             let [rakit, etcd] =
                 [&rakit, &etcd].map(|rounds| rounds.iter().map(|round| round[place]).collect());
             let (label, unit) = figure.label_and_unit();
-            report.add(Row::pair("sites", &format!("{round_trip_ms} ms: {label}"), unit, rakit, etcd));
+            report.pair("sites", &format!("{round_trip_ms} ms: {label}"), unit, rakit, etcd);
         }
     }
 }
@@ -101,7 +101,7 @@ async fn round(
             }
         };
         drop(drive(&mut clients, WARM_UP).await);
-        let Sample { rows, failures, reason, mut micros, seconds } =
+        let Sample { rows, failures, reason, micros, seconds } =
             drive(&mut clients, Duration::from_secs(arguments.seconds)).await;
         if let Some(reason) = reason {
             report.note(format!("{name}: {failures} requests failed, such as: {reason}"));
@@ -112,7 +112,7 @@ async fn round(
         values.push(match (figure, rows) {
             (Figure::Throughput, _) => f64::from(rows) / seconds,
             (_, 0) => f64::NAN,
-            _ => f64::from(percentile(&mut micros, 0.5)) / 1_000.0,
+            _ => percentile_ms(&micros, 0.5),
         });
     }
     values

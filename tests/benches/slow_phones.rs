@@ -23,10 +23,10 @@ use tests::process;
 use tokio::time::{Instant, interval, interval_at, sleep};
 use uuid::Uuid;
 
-use crate::intake::{number, upload};
-use crate::load::percentile;
+use crate::intake::upload;
+use crate::load::{number, percentile_ms};
 use crate::photo_cluster::{PhotoCluster, stations};
-use crate::report::{Report, Row};
+use crate::report::Report;
 
 /// Uploads that one account may have open.
 const PHONES_PER_ACCOUNT: usize = 16;
@@ -116,7 +116,7 @@ async fn send_forms(officer: &Officer, stations: &mut Vec<String>, is_over: &Ato
 
 impl PhoneBenchmark<'_> {
     fn add(&mut self, what: &str, unit: &str, value: f64) {
-        self.report.add(Row::single(&self.setup.part, what, unit, value));
+        self.report.single(&self.setup.part, what, unit, value);
     }
 
     async fn officers(&self, count: usize) -> Vec<Officer> {
@@ -140,14 +140,10 @@ impl PhoneBenchmark<'_> {
         });
         let result = work.await;
         is_over.store(true, Ordering::Relaxed);
-        let (mut micros, stations) = forms.await.unwrap();
+        let (micros, stations) = forms.await.unwrap();
         self.stations = stations;
         for (name, share) in [("median", 0.5), ("99 %", 0.99)] {
-            self.add(
-                &format!("a form {when}, {name}"),
-                "ms",
-                f64::from(percentile(&mut micros, share)) / 1_000.0,
-            );
+            self.add(&format!("a form {when}, {name}"), "ms", percentile_ms(&micros, share));
         }
         result
     }

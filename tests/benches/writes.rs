@@ -12,10 +12,10 @@ use tests::process;
 use crate::Arguments;
 use crate::connection::Protocol;
 use crate::forms;
-use crate::load::{Sample, drive, percentile};
+use crate::load::{Sample, drive, number, percentile_ms};
 use crate::pages::rests;
 use crate::postgres;
-use crate::report::{Report, Row};
+use crate::report::Report;
 use crate::system::{Client, Load, System};
 
 /// Unmeasured load that warms up caches and flow-control windows.
@@ -71,12 +71,8 @@ impl Turn {
     }
 
     fn latency_ms(&self, share: f64) -> f64 {
-        f64::from(percentile(&mut self.sample.micros.clone(), share)) / 1_000.0
+        percentile_ms(&self.sample.micros, share)
     }
-}
-
-fn number(amount: u64) -> f64 {
-    f64::from(u32::try_from(amount).unwrap_or(u32::MAX))
 }
 
 /// The measurements of one system under all loads in one round.
@@ -107,7 +103,7 @@ async fn idle_percent(pids: &[i32], time: Duration) -> f64 {
     rests(pids[0]).await;
     let before = threads(pids);
     tokio::time::sleep(time).await;
-    number(threads_since(&before, pids).values().sum()) / 3.0 / time.as_secs_f64() / 10_000.0
+    number(threads_since(&before, pids).values().sum::<u64>()) / 3.0 / time.as_secs_f64() / 10_000.0
 }
 
 async fn turn(system: &System, writers: &mut [Client<'_>], time: Duration, pids: &[i32]) -> Turn {
@@ -145,7 +141,7 @@ async fn round(system: System, loads: &[Load], time: Duration) -> Round {
 fn record(report: &mut Report, part: &str, name: &str, rakit: &[&Turn], etcd: &[&Turn]) {
     let mut pair = |what: &str, unit: &str, figure: &dyn Fn(&Turn) -> f64| {
         let [rakit, etcd] = [rakit, etcd].map(|turns| turns.iter().copied().map(figure).collect());
-        report.add(Row::pair(part, &format!("{name}: {what}"), unit, rakit, etcd));
+        report.pair(part, &format!("{name}: {what}"), unit, rakit, etcd);
     };
     pair("acknowledged", "rows/s", &Turn::rate);
     pair("servers' CPU", "us/row", &|turn| turn.per_row(turn.server_us));
@@ -161,7 +157,7 @@ fn record(report: &mut Report, part: &str, name: &str, rakit: &[&Turn], etcd: &[
     });
     for thread in notable.map(|(thread, _)| thread).collect::<BTreeSet<_>>() {
         let used = rakit.iter().map(|turn| turn.per_row(turn.threads.get(thread).copied().unwrap_or(0)));
-        report.add(Row::alone(part, &format!("{name}: thread {thread}"), "us/row", used.collect()));
+        report.alone(part, &format!("{name}: thread {thread}"), "us/row", used.collect());
     }
     for (side, turns) in [("rakit", rakit), ("etcd", etcd)] {
         let failures: u32 = turns.iter().map(|turn| turn.sample.failures).sum();
@@ -200,13 +196,7 @@ pub(crate) async fn measure(part: &str, folder: &Path, arguments: &Arguments, re
         for (place, load) in postgres::LOADS.into_iter().enumerate() {
             let ours = rakit.iter().map(|round| round.turns[crowd].rate()).collect();
             let theirs = postgres.iter().map(|rates| rates[place]).collect();
-            report.add(Row::pair(
-                part,
-                &format!("{CROWD_NAME}: PostgreSQL that {load}"),
-                "rows/s",
-                ours,
-                theirs,
-            ));
+            report.pair(part, &format!("{CROWD_NAME}: PostgreSQL that {load}"), "rows/s", ours, theirs);
         }
     }
     for (place, scenario) in scenarios.iter().enumerate() {
@@ -215,5 +205,5 @@ pub(crate) async fn measure(part: &str, folder: &Path, arguments: &Arguments, re
         record(report, part, scenario.name, &rakit, &etcd);
     }
     let [rakit, etcd] = [rakit, etcd].map(|rounds| rounds.iter().map(|round| round.idle_percent).collect());
-    report.add(Row::pair(part, "idle node", "% of a core", rakit, etcd));
+    report.pair(part, "idle node", "% of a core", rakit, etcd);
 }

@@ -19,8 +19,9 @@ use tests::{process, program, wait};
 use self::scattered::Kind;
 use self::site::{SAMPLE_INTERVAL, Site, TREND};
 use crate::Arguments;
+use crate::load::number;
 use crate::officers::report_latency;
-use crate::report::{Report, Row};
+use crate::report::Report;
 
 const PART: &str = "general election";
 /// Timeout for one progress step of the demo, which covers 300,000 stations.
@@ -39,12 +40,8 @@ fn pid(node: &Value) -> i32 {
     node["pid"].as_i64().and_then(|pid| pid.try_into().ok()).expect("a process id")
 }
 
-fn fraction(number: u64) -> f64 {
-    f64::from(u32::try_from(number).unwrap_or(u32::MAX))
-}
-
 fn peak_mib(pid: i32) -> f64 {
-    fraction(process::resident_kib_max(pid).expect("the node runs")) / 1_024.0
+    number(process::resident_kib_max(pid).expect("the node runs")) / 1_024.0
 }
 
 /// Kills the demo, its nodes and any restarted node on drop.
@@ -64,7 +61,7 @@ impl Drop for Processes {
     }
 }
 
-/// Kills and restarts a node. Returns the node's peak memory and three startup times: until it serves pages, until it
+/// Kills and restarts a node. Reports the node's peak memory and three startup times: until it serves pages, until it
 /// serves trends, and until it serves totals.
 async fn restart(
     node: &mut Value,
@@ -72,7 +69,8 @@ async fn restart(
     load: &str,
     form: &str,
     processes: &mut Processes,
-) -> Vec<Row> {
+    report: &mut Report,
+) {
     process::signal(pid(node), Signal::KILL);
     process::gone(pid(node)).await;
     let command: Vec<&str> = node["command"].as_array().into_iter().flatten().map(text).collect();
@@ -85,22 +83,13 @@ async fn restart(
     let paths = [("pages", "/readyz"), ("trends", TREND), ("totals", &proof)];
     let answered = async |(what, path)| {
         wait::until_within(START_MAX, path, async || site.get(path).await).await;
-        Row::single(
-            PART,
-            &format!("{load}: from a start until {what} answer"),
-            "s",
-            began.elapsed().as_secs_f64(),
-        )
+        (what, began.elapsed().as_secs_f64())
     };
-    let mut rows = join_all(paths.map(answered)).await;
-    rows.push(Row::single(
-        PART,
-        &format!("{load}: peak memory of the restarted node"),
-        "MiB",
-        peak_mib(restarted),
-    ));
+    for (what, seconds) in join_all(paths.map(answered)).await {
+        report.single(PART, &format!("{load}: from a start until {what} answer"), "s", seconds);
+    }
+    report.single(PART, &format!("{load}: peak memory of the restarted node"), "MiB", peak_mib(restarted));
     node["pid"] = restarted.into();
-    rows
 }
 
 /// Runs the demo until it has sent all forms. Returns its `cluster.json`, and the seconds that sending the forms took.
@@ -149,19 +138,9 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
     join_all(sites.iter().map(Site::catch_up)).await;
     if is_new {
         let entries = site.size("/log/checkpoint").await.expect("a checkpoint");
-        report.add(Row::single(
-            PART,
-            &format!("{entries} forms in batches"),
-            "/s",
-            fraction(entries) / seconds,
-        ));
-        report.add(Row::single(
-            PART,
-            "then until totals and trends have all",
-            "s",
-            loaded.elapsed().as_secs_f64(),
-        ));
-        report.add(Row::alone(PART, "peak memory of a node after these", "MiB", peaks(&nodes)));
+        report.single(PART, &format!("{entries} forms in batches"), "/s", number(entries) / seconds);
+        report.single(PART, "then until totals and trends have all", "s", loaded.elapsed().as_secs_f64());
+        report.alone(PART, "peak memory of a node after these", "MiB", peaks(&nodes));
     }
     let [name, password] = ["username", "password"].map(|key| text(&file["admin"][key]));
     let admin = Officer::login(&http, text(&nodes[0]["officer"]), name, password).await;
@@ -170,12 +149,10 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
         join_all(sites.iter().map(Site::catch_up)).await;
         let bases = nodes.iter().map(|node| text(&node["officer"])).cycle().take(arguments.clients);
         let officers: Vec<Officer> = bases.map(|base| admin.at(base).over(trusting(&authority))).collect();
-        let (mut sample, age) = scattered::send_all(&officers, site, &forms, arguments).await;
-        report_latency(PART, &format!("{} scattered {what} a second", arguments.forms), &mut sample, report);
-        report.add(Row::single(PART, &format!("{what}: highest age of the signed totals"), "s", age));
-        report.add(Row::alone(PART, &format!("{what}: peak memory of a node"), "MiB", peaks(&nodes)));
-        for row in restart(&mut nodes[0], site, what, &forms[0].path, &mut processes).await {
-            report.add(row);
-        }
+        let (sample, age) = scattered::send_all(&officers, site, &forms, arguments).await;
+        report_latency(PART, &format!("{} scattered {what} a second", arguments.forms), &sample, report);
+        report.single(PART, &format!("{what}: highest age of the signed totals"), "s", age);
+        report.alone(PART, &format!("{what}: peak memory of a node"), "MiB", peaks(&nodes));
+        restart(&mut nodes[0], site, what, &forms[0].path, &mut processes, report).await;
     }
 }

@@ -4,7 +4,6 @@
 use std::cell::RefCell;
 use std::time::SystemTime;
 
-use futures_util::future::join_all;
 use futures_util::{StreamExt as _, stream};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -12,10 +11,9 @@ use tests::client::{Officer, send};
 use uuid::Uuid;
 
 use super::site::{READERS, SAMPLE_INTERVAL, Site};
-use super::{fraction, text};
+use super::text;
 use crate::Arguments;
-use crate::load::Sample;
-use crate::officers::Arrivals;
+use crate::load::{Sample, drive_at_rate, number};
 
 const BALLOTS: usize = 5;
 const STATIONS_PER_CALL: usize = 1_000;
@@ -101,14 +99,10 @@ pub(super) async fn send_all(
 ) -> (Sample, f64) {
     let now_ms =
         || u64::try_from(SystemTime::UNIX_EPOCH.elapsed().expect("a clock").as_millis()).expect("a clock");
-    let (arrivals, began_ms) = (Arrivals::new(arguments.forms, arguments.duration), now_ms());
-    let client = async |officer| {
-        let mut sample = Sample::default();
-        while let Some((number, due)) = arrivals.next().await {
-            sample.add(due, put(officer, &forms[usize::try_from(number).expect("a small number")]).await);
-        }
-        sample
-    };
+    let began_ms = now_ms();
+    let sending = drive_at_rate(officers, arguments.forms, arguments.duration, async |officer, number| {
+        put(officer, &forms[number]).await
+    });
     let age_ms = RefCell::new(0);
     let sampling = async {
         loop {
@@ -119,9 +113,9 @@ pub(super) async fn send_all(
             tokio::time::sleep(SAMPLE_INTERVAL).await;
         }
     };
-    let parts = tokio::select! {
-        parts = join_all(officers.iter().map(client)) => parts,
+    let sample = tokio::select! {
+        sample = sending => sample,
         never = sampling => never,
     };
-    (Sample::joined(parts, arrivals.began), fraction(age_ms.take()) / 1_000.0)
+    (sample, number(age_ms.take()) / 1_000.0)
 }
