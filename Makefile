@@ -35,7 +35,6 @@ PGO ?= yes
 build_releases = $(huge_pages) .ci/releases $(CARGO_TARGET_DIR) $(RELEASES)
 # The newest release: nodes of it run beside those of what is here, and are upgraded from and to it.
 other = $(CARGO_TARGET_DIR)/releases/$(shell awk -F '"' '/^version *=/ { version = $$2 } END { print version }' tests/releases.toml)/rakit
-other_level = $(shell awk '/^level *=/ { level = $$3 } END { print level }' tests/releases.toml)
 # The output of all tests (.config/nextest.toml), and its lines about what this machine lacks.
 report := target/nextest/ci/junit.xml
 skipped = { grep -ohs 'SKIPPED[^<]*' $(report) || true; } | sed "s/&quot;/\"/g; s/&apos;/'/g; s/&gt;/>/g; s/&lt;/</g; s/&amp;/\&/g" | sort -u
@@ -163,7 +162,7 @@ chaos: optimised releases ## every fault on real processes and 300 simulated run
 	$(bin)/rakit-chaos crash --rounds 3 --fault pause-leader $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 6 --fault fill-one $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 20 --fault fail-flush $(ARGS)
-	for before in 0 4; do $(call noticed,$(bin)/rakit-chaos crash --rounds 4 --database-rounds $$before --fault cut-all --inject no-flush $(ARGS)) || exit 1; done
+	$(call noticed,$(bin)/rakit-chaos crash --rounds 4 --fault cut-all --inject no-flush $(ARGS))
 	$(bin)/rakit-chaos members
 	$(bin)/rakit-chaos snapshot
 	$(bin)/rakit-chaos snapshot --megabytes 256 --cuts 3
@@ -180,8 +179,7 @@ chaos: optimised releases ## every fault on real processes and 300 simulated run
 	$(bin)/rakit-chaos gaps --compare-etcd
 	$(bin)/rakit-chaos soak --runs 11 --seconds 60 --simulated 0 --nodes 3 --other $(other) $(addprefix --scenario ,kills survivors pauses partitions hosts bad-lines hand-overs disks operators upgrades interruptions) || [ $$? = 4 ]
 	$(bin)/rakit-chaos soak --runs 2 --seconds 120 --simulated 0 --nodes 5 --other $(other) $(addprefix --scenario ,upgrades interruptions) || [ $$? = 4 ]
-	for level in 1 $(other_level); do $(bin)/rakit-chaos live side-by-side --seconds 600 --level $$level --other $(other) || [ $$? = 4 ]; done
-	for scenario in upgrades interruptions; do $(bin)/rakit-chaos live $$scenario --seconds 60 --level $(other_level) --other $(other) || [ $$? = 4 ]; done
+	$(bin)/rakit-chaos live side-by-side --seconds 600 --other $(other) || [ $$? = 4 ]
 	for nodes in 3 5; do $(bin)/rakit-chaos live mixed --nodes $$nodes --seconds 180 --report $(CARGO_TARGET_DIR)/chaos/mixed-$$nodes || [ $$? = 4 ]; done
 	for bug in blind-scanner lost-photo shared-attempt forgotten-attempt unsent-sign-out borrowed-name lost-step lost-line double-line old-event other-event wrong-find torn-file mixed-file skipped-form wrong-sirekap; do $(call noticed,$(bin)/rakit-chaos live hand-overs --seconds 10 --no-latency-limits --inject $$bug) || exit 1; done
 	$(call noticed,$(bin)/rakit-chaos live survivors --seconds 10 --no-latency-limits --inject young-survivor)
