@@ -138,7 +138,10 @@ async fn portraits_and_short_names_reach_pages_static_site_and_restored_cluster(
         .await;
     assert_eq!(proof.matches("<li><h3>").count(), 5, "from the province down to the station: {proof}");
     cluster.rakit(&["publish", "--dir", site.to_str().unwrap()]).await.expect_code(0);
-    tests::program::rakit(["verify", "results", site.to_str().unwrap()]).await.expect_code(0);
+    let keys = cluster.write("keys", &cluster.public(0, "/log/keys").await.text);
+    tests::program::rakit(["verify", "results", site.to_str().unwrap(), "--keys", &keys])
+        .await
+        .expect_code(0);
     cluster.rakit(&["backup", backups.to_str().unwrap()]).await.expect_code(0);
     let restored = [restore(&backups, &cluster.folder().join("pulih")).await];
     let _processes = serve(&restored).await;

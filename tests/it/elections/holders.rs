@@ -79,7 +79,7 @@ async fn seats_name_their_holders_and_explain_each_open_seat() {
     let dir = site.display().to_string();
     cluster.rakit_json(&["publish", "--dir", &dir]).await.expect_code(0);
     assert!(site.join("current/kursi/pdpr/0/index.html").exists());
-    rakit(["verify", "results", &dir]).await.expect_code(0);
+    rakit(["verify", "results", &dir, "--keys", &format!("{dir}/current/log/keys")]).await.expect_code(0);
     let file = site.join("current/pdpr/0/index.html");
     let forged = std::fs::read_to_string(&file).unwrap().replace("Melati <strong>4<", "Melati <strong>5<");
     write_file(&file, &forged);

@@ -24,6 +24,8 @@ async fn home_page_of_several_mayors_shows_their_province_and_is_verified() {
     let site = cluster.folder().join("situs").display().to_string();
     cluster.rakit(&["publish", "--dir", &site]).await.expect_code(0);
     for source in [site.as_str(), cluster.nodes()[0].public.as_str()] {
-        rakit(["verify", "results", source]).await.expect_code(0);
+        rakit(["verify", "results", source, "--keys", &format!("{site}/current/log/keys")])
+            .await
+            .expect_code(0);
     }
 }

@@ -179,8 +179,8 @@ async fn verifier_rejects_every_forged_site() {
         let _forged = forge(&site);
         let output = site.verify(source, &[]).await;
         let code = match kind {
-            "stale" | "unknown-field" => 0,
-            "" => 4,
+            "unknown-field" => 5,
+            "stale" | "" => 4,
             _ => 3,
         };
         let report = output.json();
@@ -190,16 +190,16 @@ async fn verifier_rejects_every_forged_site() {
                 "{name}: exit {}, verified {}: {}",
                 output.code, report["verified"], output.stderr
             ));
-        } else if code == 0 {
-            site.verify(source, &["--strict"]).await.expect_code(if kind == "stale" { 4 } else { 3 });
+        } else if code == 5 {
+            site.verify(source, &["--strict"]).await.expect_code(3);
         }
     }
     assert!(missed.is_empty(), "{missed:#?}");
-    site.verify(source, &["--strict"]).await.expect_code(0);
+    site.verify(source, &[]).await.expect_code(0);
 
     // Verify over HTTP too: there the verifier cannot list folders, and the server chooses the compressed variant.
     let server = FileServer::start(&site.version).await;
-    site.verify(&server.url, &["--strict"]).await.expect_code(0);
+    site.verify(&server.url, &[]).await.expect_code(0);
     for (name, _, forge) in [OF_THE_LIST[0], OF_THE_LIST[7], OF_OTHER_FILES[0]] {
         let _forged = forge(&site);
         assert_ne!(
@@ -214,22 +214,22 @@ async fn verifier_rejects_every_forged_site() {
 async fn verifier_needs_trusted_keys_to_report_a_site_as_verified() {
     let site = SampleSite::start().await;
     let (cluster, live) = (&site.cluster, &site.cluster.nodes()[0].public);
-    let report = site.verify(text(&site.version), &["--strict"]).await.expect_code(0).json();
+    let report = site.verify(text(&site.version), &[]).await.expect_code(0).json();
     assert_eq!((&report["verified"], &report["depth"]), (&json!(true), &json!("village")));
     assert!(
         report["html_pages"].as_u64() > Some(20) && report["sirekap_files"].as_u64() > Some(20),
         "{report}"
     );
     assert_eq!(report["not_compared"][0], "names");
-    assert_eq!(site.verify(live, &["--strict"]).await.expect_code(0).json()["compared"], report["compared"]);
+    assert_eq!(site.verify(live, &[]).await.expect_code(0).json()["compared"], report["compared"]);
     let shallow = site.publish("province").await;
-    assert_eq!(site.verify(text(&shallow), &["--strict"]).await.expect_code(0).json()["depth"], "province");
+    assert_eq!(site.verify(text(&shallow), &[]).await.expect_code(0).json()["depth"], "province");
     site.verify(text(&shallow), &["--strict", "--depth", "district"]).await.expect_code(3);
 
     let keyless = async |more: &[&str]| rakit(["verify", "results", text(&shallow)].iter().chain(more)).await;
-    let words = keyless(&[]).await.expect_code(0).stdout;
+    let words = keyless(&[]).await.expect_code(5).stdout;
     assert!(!words.to_lowercase().contains("verified") && words.contains("not compared"), "{words}");
-    assert_eq!(keyless(&["--json"]).await.expect_code(0).json()["verified"], false);
+    assert_eq!(keyless(&["--json"]).await.expect_code(5).json()["verified"], false);
     keyless(&["--strict"]).await.expect_code(3);
 
     // On the sample site, an amendment swapped two candidates' ballot numbers. The proof's votes are therefore not in
@@ -247,7 +247,7 @@ async fn verifier_needs_trusted_keys_to_report_a_site_as_verified() {
     }
     let version = site.publish("village").await;
     for source in [text(&version), live] {
-        let report = site.verify(source, &[]).await.expect_code(0).json();
+        let report = site.verify(source, &[]).await.expect_code(5).json();
         let fields = ["verified", "retired", "excluded"].map(|field| &report[field]);
         assert_eq!(json!(fields), json!([false, ["pdpr-3205", "ppwp"], ["pdpr-3205"]]));
         let accepted = ["--strict", "--excluded", "pdpr-3205", "--excluded", "ppwp"];

@@ -16,6 +16,8 @@ use super::verify_fixture::{Tampered, publish, totals_of};
 use crate::elections;
 
 const FAILED_CHECK: i32 = 3;
+/// No fault was found, but nothing is proven without `--keys`.
+const INCONCLUSIVE: i32 = 5;
 
 async fn results(source: &str, more: &[&str]) -> CommandOutput {
     rakit(["verify", "results", source, "--json"].iter().chain(more)).await
@@ -41,12 +43,12 @@ async fn verifier_accepts_a_published_site_and_detects_tampering() {
     // Wait for a checkpoint: a site that is published before the first checkpoint contains no log.
     checkpoint_of(&cluster, 0, 270).await;
     let first = publish(&cluster, &dir).await;
-    assert_eq!(results(text(&dir), &[]).await.expect_code(0).json()["size"], 270);
+    assert_eq!(results(text(&dir), &[]).await.expect_code(INCONCLUSIVE).json()["size"], 270);
 
     // The live site is verified while forms arrive.
     let live = results(&cluster.nodes()[0].public, &[]);
     let (live, ()) = tokio::join!(live, write(&officer, &stations[30..60], 1));
-    assert_eq!(live.expect_code(0).json()["forms"], 240);
+    assert_eq!(live.expect_code(INCONCLUSIVE).json()["forms"], 240);
     cluster.rakit_json(&["stations", "withdraw", &stations[239], "--reason", "SK 1"]).await.expect_code(0);
     totals_of(&cluster, 301).await;
     let second = publish(&cluster, &dir).await;
@@ -138,7 +140,7 @@ async fn proofs_verify_as_people_save_them(cluster: &Cluster, keys: &Path, stati
         write_file(&file, &proof);
         let proven = check(&trusted).await.expect_code(0).json();
         assert_eq!((&proven["proven"], proven.pointer(pointer)), (&json!(true), Some(&value)), "{proven}");
-        let unchecked = check(&[]).await.expect_code(0).stdout;
+        let unchecked = check(&[]).await.expect_code(INCONCLUSIVE).stdout;
         assert!(unchecked.contains("SIGNATURES NOT CHECKED") && !unchecked.contains("PROVEN"), "{unchecked}");
 
         let notepad = format!("\u{feff}{}\r\n", proof.replace('\n', "\r\n"));
@@ -164,10 +166,10 @@ async fn proofs_verify_as_people_save_them(cluster: &Cluster, keys: &Path, stati
 async fn verifier_recounts_national_party_totals_from_constituencies() {
     let cluster = elections::counted().await;
     cluster.signed_by_all(3).await;
-    let live = results(&cluster.nodes()[1].public, &[]).await.expect_code(0).json();
+    let live = results(&cluster.nodes()[1].public, &[]).await.expect_code(INCONCLUSIVE).json();
     assert_eq!((&live["forms"], &live["unpublished"]), (&json!(3), &json!([])));
     let version = publish(&cluster, &cluster.folder().join("site")).await;
-    results(text(&version), &[]).await.expect_code(0);
+    results(text(&version), &[]).await.expect_code(INCONCLUSIVE);
     let nation = version.join("api/v1/results/pdpr/0/index.json");
     let _changed = Tampered::json(nation, |page| page["totals"]["votes"]["3"] = json!(16));
     let words = rakit(["verify", "results", text(&version)]).await.expect_code(FAILED_CHECK).stdout;
@@ -182,7 +184,7 @@ async fn ending_a_rehearsal_replaces_the_published_log() {
     write(&cluster.admin(0).await, &stations[..3], 0).await;
     totals_of(&cluster, 3).await;
     publish(&cluster, &dir).await;
-    let rehearsed = results(text(&dir), &[]).await.expect_code(0).json();
+    let rehearsed = results(text(&dir), &[]).await.expect_code(INCONCLUSIVE).json();
     assert_eq!(rehearsed["rehearsal"], true);
 
     cluster.rakit_json(&["rehearsal", "end", "--yes", "--reason", "selesai"]).await.expect_code(0);
@@ -195,6 +197,6 @@ async fn ending_a_rehearsal_replaces_the_published_log() {
     })
     .await;
     publish(&cluster, &dir).await;
-    let real = results(text(&dir), &[]).await.expect_code(0).json();
+    let real = results(text(&dir), &[]).await.expect_code(INCONCLUSIVE).json();
     assert_eq!((&real["rehearsal"], &real["size"]), (&json!(false), &json!(3)));
 }

@@ -45,5 +45,6 @@ async fn nginx_serves_the_log_from_disk_and_proxies_proofs() {
         });
         assert_ne!(proof.await.header("rakit-node"), "", "{path}");
     }
-    rakit(["verify", "results", &nginx.url("")]).await.expect_code(0);
+    let keys = cluster.write("keys", &cluster.public(0, "/log/keys").await.text);
+    rakit(["verify", "results", &nginx.url(""), "--keys", &keys]).await.expect_code(0);
 }

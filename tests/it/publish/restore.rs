@@ -41,7 +41,8 @@ async fn restored_cluster_continues_the_directory_and_others_need_the_flag() {
     assert!(after["cluster"] != before["cluster"] && origin() != old_origin);
     assert_eq!(forms(), [true, false]);
     assert!(read("api/v1/results/ppwp/0/index.json").contains(r#""reported":1"#));
-    rakit(["verify", "results", text(&dir.join("current"))]).await.expect_code(0);
+    let keys = dir.join("current/log/keys");
+    rakit(["verify", "results", text(&dir.join("current")), "--keys", text(&keys)]).await.expect_code(0);
 
     let restored = after["cluster"].as_str().unwrap();
     let refusal = publish(&dir, &old, &["--take-over", "0123"]).await.expect_code(5);

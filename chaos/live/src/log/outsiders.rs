@@ -12,6 +12,8 @@ use crate::{RunError, harness, operator, violation};
 
 /// The exit code of `rakit witness` and `rakit verify` after a failed check.
 const FAULT: i32 = 3;
+/// The exit code of `rakit verify` if everything matches, but only under the site's own keys.
+const INCONCLUSIVE: i32 = 5;
 
 /// A transparency log witness. Each round of checks runs it as a new process.
 pub(crate) struct Witness {
@@ -44,9 +46,13 @@ fn verify(fleet: &Fleet, url: &str) -> Command {
     kit::command::rakit(fleet.rakit(), ["--json", "verify", "results", url])
 }
 
-/// `rakit verify results` must accept the site.
+/// `rakit verify results` must find no fault in the site.
 pub(super) async fn verified(fleet: &Fleet, url: &str) -> Result<(), RunError> {
-    operator::succeed(&mut verify(fleet, url), "a recount of an honest log").await.map(drop)
+    let output = operator::run(&mut verify(fleet, url)).await?;
+    if output.code == INCONCLUSIVE && output.stdout.contains("\"trusted_keys\"") {
+        return Ok(());
+    }
+    Err(violation(format!("a recount of an honest log: exit {}: {}", output.code, output.reason())))
 }
 
 /// Checks that `rakit verify results` rejects the site with a fault of the given `kind`.

@@ -1,6 +1,7 @@
 //! `rakit verify receipt`: checks a saved proof without a connection.
 //!
-//! Invariant: without `--keys` no signature is checked, and the output does not call anything proven.
+//! Invariant: without `--keys` no signature is checked, the output does not call anything proven, and the exit code
+//! is not 0.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -40,8 +41,8 @@ pub(in crate::cli) struct Arguments {
     /// | Kunci saksi yang harus ikut menandatangani bukti; boleh diulang
     #[arg(long = "witness", value_name = "KEY")]
     witnesses: Vec<String>,
-    /// Exit with 0 only if the proof holds under --keys
-    /// | Keluar dengan 0 hanya bila buktinya sah menurut --keys
+    /// Exit with 3 instead of 5 without --keys
+    /// | Keluar dengan 3, bukan 5, tanpa --keys
     #[arg(long)]
     strict: bool,
 }
@@ -284,5 +285,5 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         answer.extend(details);
     }
     output.answer(&answer, || [verdict(&statement, signers.as_deref()), lines].concat().join("\n"));
-    if arguments.strict && signers.is_none() { Err(keys_required()) } else { Ok(()) }
+    if signers.is_none() { Err(keys_required(arguments.strict)) } else { Ok(()) }
 }

@@ -38,8 +38,8 @@ pub(in crate::cli) struct Arguments {
     /// | Direktori hasil rakit publish, atau URL situs hasil
     #[arg(value_name = "DIR|URL")]
     source: String,
-    /// Trusted key list; default: the site's own
-    /// | Daftar kunci tepercaya; tanpa ini daftar situs itu sendiri
+    /// Trusted key list; without it the results are not verified
+    /// | Daftar kunci tepercaya; tanpa ini hasilnya tidak terbukti
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
     /// Certificates of the authorities to trust (PEM); default: those of the system
@@ -54,8 +54,8 @@ pub(in crate::cli) struct Arguments {
     /// | Detik menunggu jawaban, atau checkpoint yang mencakup total yang diumumkan
     #[arg(long, value_name = "S", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=3_600))]
     patience: u32,
-    /// Exit with 0 only if the results are verified under --keys
-    /// | Keluar dengan 0 hanya bila hasilnya terbukti menurut --keys
+    /// Exit with 3 instead of 5 without --keys, or if a part of the results was not compared
+    /// | Keluar dengan 3, bukan 5, tanpa --keys atau bila sebagian hasil tidak dibandingkan
     #[arg(long)]
     strict: bool,
     /// A contest that is rightly retired or left out of its election's sums; may be repeated
@@ -194,9 +194,10 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     };
     match block_on(async { Ok(checks.await) })? {
         Ok(()) => {
-            report.verified = report.strict_result().is_ok();
+            let result = report.result(arguments.strict);
+            report.verified = result.is_ok();
             output.answer(&report, || report.text());
-            if arguments.strict { report.strict_result() } else { report.result() }
+            result
         }
         Err(AuditError::Fault(finding)) => {
             let failure = Failure::unhealthy(finding.line());

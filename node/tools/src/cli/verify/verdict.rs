@@ -1,7 +1,7 @@
 //! The verdict of `rakit verify results`, as text, as JSON and as an exit code.
 //!
 //! Invariant: `verified` is true only if the signatures were checked against `--keys`, and `faults` and `notices` are
-//! empty. Without `--strict`, the exit code can be 0 even if `verified` is false.
+//! empty. The exit code is 0 only if `verified` is true.
 
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -56,7 +56,7 @@ impl Report {
     /// The interim message after the check of the nation's pages, printed before the other pages are fetched.
     pub(super) fn first_lines(&self) -> String {
         let (forms, pages) = (self.forms, self.compared + self.html_pages);
-        let is_clean = self.result().is_ok() && pages > 0;
+        let is_clean = self.comparison().is_ok() && pages > 0;
         let nation = if is_clean {
             text!("{pages} halaman nasional cocok", "{pages} national pages match")
         } else {
@@ -96,7 +96,7 @@ impl Report {
                 "TERBUKTI: semua angka yang dibandingkan adalah jumlah formulir dalam log",
                 "VERIFIED: every compared number is the sum of the forms in the log"
             )
-        } else if self.result().is_err() {
+        } else if self.comparison().is_err() {
             text!("hasil TIDAK terbukti", "the results are NOT verified")
         } else if self.trusted_keys {
             text!(
@@ -165,7 +165,7 @@ impl Report {
     }
 
     /// Fails if the report has a difference or a fault, or if pages could not be compared.
-    pub(super) fn result(&self) -> Result<(), Failure> {
+    fn comparison(&self) -> Result<(), Failure> {
         let Self { difference_count, uncovered, .. } = self;
         if *difference_count > 0 {
             return Err(Failure::unhealthy(text!(
@@ -194,14 +194,15 @@ impl Report {
         Ok(())
     }
 
-    /// The result for `--strict`. Also fails without trusted keys, on any notice, and on any undecided Sirekap file.
-    pub(super) fn strict_result(&self) -> Result<(), Failure> {
-        self.result()?;
+    /// Succeeds only if the results are verified: it also fails without trusted keys, on any notice, and on any
+    /// undecided Sirekap file.
+    pub(super) fn result(&self, is_strict: bool) -> Result<(), Failure> {
+        self.comparison()?;
         if !self.trusted_keys {
-            return Err(keys_required());
+            return Err(keys_required(is_strict));
         }
         if let Some(notice) = self.notices.iter().find(|notice| notice.kind != FindingKind::Stale) {
-            return Err(Failure::unhealthy(notice.line()));
+            return Err(inconclusive(notice.line(), is_strict));
         }
         if let count @ 1.. = self.sirekap_undecided {
             return Err(Failure::unavailable(text!(
@@ -213,22 +214,30 @@ impl Report {
     }
 }
 
-pub(super) fn keys_required() -> Failure {
-    Failure::unhealthy(text!(
-        "--strict memerlukan daftar kunci tepercaya; berikan dengan --keys",
-        "--strict needs a trusted key list; pass it with --keys"
-    ))
+/// The failure of a check that found no fault but proves nothing. `--strict` counts it as a failed check.
+fn inconclusive(text: String, is_strict: bool) -> Failure {
+    if is_strict { Failure::unhealthy(text) } else { Failure::precondition(text) }
+}
+
+pub(super) fn keys_required(is_strict: bool) -> Failure {
+    let text = text!(
+        "tanpa daftar kunci tepercaya tidak ada yang terbukti; berikan dengan --keys",
+        "nothing is proven without a trusted key list; pass it with --keys"
+    );
+    inconclusive(text, is_strict)
 }
 
 #[cfg(test)]
 mod tests {
+    use node_setup::failure::Exit;
+
     use super::*;
 
     #[test]
-    fn inconclusive_sirekap_check_fails_only_in_strict_mode() {
+    fn undecided_sirekap_file_asks_for_another_try() {
         let report =
             |sirekap_undecided| Report { trusted_keys: true, sirekap_undecided, ..Report::default() };
-        assert!(report(0).strict_result().is_ok());
-        assert!(report(1).result().is_ok() && report(1).strict_result().is_err());
+        assert!(report(0).result(false).is_ok());
+        assert_eq!(report(1).result(false).unwrap_err().exit, Exit::Unavailable);
     }
 }
