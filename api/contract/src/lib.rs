@@ -11,6 +11,7 @@ pub mod demo;
 pub mod dto;
 pub mod error;
 pub mod labels;
+pub mod layout;
 pub mod limits;
 pub mod media;
 pub mod openapi;

@@ -154,8 +154,7 @@ impl<'c> SiteCheck<'c> {
             return Ok(());
         }
         for id in logged(replay) {
-            // Release 0.3.0 publishes no description of a retired contest, so a contest in `accepted` may have no
-            // description.
+            // A directory of release 0.3.0 has no description of a retired contest.
             if accepted.contains(&id) && self.ballots.contest(id).is_none() {
                 self.excluded.push(id);
             } else {

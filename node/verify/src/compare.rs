@@ -73,15 +73,13 @@ fn recounted(
     let is_marked = parts.iter().any(|part| part.contest.has_disqualified());
     let mut sums = Numbers { counted: is_marked.then(|| zeros.clone()), votes: zeros, ..Numbers::default() };
     for part in parts {
-        let Numbers { fields, votes, shares, turnout_of_all_lists, .. } =
-            summable(replay.numbers(part.contest.id, place))?;
+        let Numbers { fields, votes, shares, .. } = summable(replay.numbers(part.contest.id, place))?;
         let counted = sums.counted.iter_mut().flatten().zip(part.by_party(counted(&part.contest, &votes)));
         let parties = sums.votes.iter_mut().zip(part.by_party(votes));
         for (sum, number) in sums.fields.iter_mut().zip(fields).chain(parties).chain(counted) {
             *sum = sum.checked_add(number).ok_or_else(overflow)?;
         }
         sums.shares.add(shares);
-        sums.turnout_of_all_lists.add(turnout_of_all_lists);
     }
     summable(sums)
 }
@@ -106,8 +104,7 @@ fn bases(
     shares: Option<&ResultShares>,
     recounted: &Numbers,
 ) -> Vec<(&'static str, &'static str, (u64, u64))> {
-    let [reported, held, ..] = recounted.fields;
-    let counted = reported.saturating_sub(held);
+    let counted = recounted.counted_forms();
     let forms = form_counts(FigureForms::of(&recounted.shares, counted), counted);
     let forms = published.stated_forms.into_iter().flatten().zip(forms);
     let mut pairs: Vec<_> = FORMS.into_iter().zip(forms).map(|(name, pair)| ("forms.", name, pair)).collect();

@@ -33,6 +33,7 @@ pub enum FindingKind {
     NoResults,
     Excluded,
     UnknownField,
+    UnknownLayout,
     Depth,
 }
 

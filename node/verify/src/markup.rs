@@ -47,20 +47,13 @@ const IN_NAMES: &str = "a img li ol rect small span svg ul";
 /// The elements allowed around a block. A browser shows their content unchanged.
 const CONTAINERS: &str = "body div footer header html main section table";
 const NAMES: &str = "names";
-/// Removes the no-break space that release 0.3.0 writes before a percent sign.
-const SPACED_PERCENT: (&str, &str) = ("\u{a0}%", "%");
-const ENTITIES: [(&str, &str); 6] =
-    [SPACED_PERCENT, ("&#34;", "\""), ("&#39;", "'"), ("&#60;", "<"), ("&#62;", ">"), ("&#38;", "&")];
+const ENTITIES: [(&str, &str); 5] =
+    [("&#34;", "\""), ("&#39;", "'"), ("&#60;", "<"), ("&#62;", ">"), ("&#38;", "&")];
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct PageText {
     /// The log index shown on the page.
     pub(crate) index: u64,
-    /// Whether the page has a headline about who is ahead. Pages of release 0.3.0 lack it and have another layout.
-    pub(crate) has_headline: bool,
-    /// Whether the page gives each figure's basis, and leaves held forms out of its progress. Pages of release 0.4.0 and
-    /// earlier do neither.
-    pub(crate) has_bases: bool,
     blocks: BTreeMap<&'static str, Vec<String>>,
 }
 
@@ -68,6 +61,18 @@ struct Tag<'h> {
     name: &'h str,
     attributes: BTreeMap<&'h str, &'h str>,
     is_closed: bool,
+}
+
+/// The number of a page's layout; `None` if the text does not claim to be a result page. The claim is not trusted: it
+/// only decides between a full comparison and a notice.
+pub(crate) fn layout(html: &str) -> Option<u32> {
+    let (tag, body) = html.split_once("<body")?.1.split_once('>')?;
+    if let Some((_, stated)) = tag.split_once(" data-layout=\"") {
+        return stated.split_once('"')?.0.parse().ok();
+    }
+    // Release 0.5.0 published layout 1 without a number. The pages of earlier releases count as layout 0.
+    let (_, progress) = body.split_once(" id=\"progres\" data-live")?;
+    Some(progress.starts_with(" data-bases>").into())
 }
 
 fn is_among(words: &str, word: &str) -> bool {
@@ -217,13 +222,11 @@ impl PageText {
     /// Records the data that the tag itself carries: the start of a row or cell, a bar's length, a link, or the vote
     /// shares in a link preview.
     fn add_tag(&mut self, tag: &Tag<'_>, block: Option<&'static str>) -> Option<()> {
-        self.has_headline |= tag.get("id") == "ringkas";
-        self.has_bases |= tag.attributes.contains_key("data-bases");
         match (tag.name, block) {
             ("tr", Some(block)) | ("li", Some(block @ ("kursi-dapil" | "suara"))) => self.add(block, ROW),
             ("td" | "th", Some(block)) => self.add(block, CELL),
             ("rect", Some(block @ ("baris" | "progres" | "suara"))) => self.add(block, tag.get("width")),
-            ("rect", Some(block @ "petak")) if !tag.get("fill").is_empty() && self.has_headline => {
+            ("rect", Some(block @ "petak")) if !tag.get("fill").is_empty() => {
                 self.add(block, tag.get("fill"));
             }
             ("line", Some(block)) => ["x1", "x2"].into_iter().for_each(|end| self.add(block, tag.get(end))),
@@ -245,8 +248,7 @@ impl PageText {
                 self.index = tag.get("data-index").parse().ok()?;
             }
             ("meta", _) => {
-                let content = tag.get("content").replace(SPACED_PERCENT.0, SPACED_PERCENT.1);
-                let words = content.split(' ').map(|word| word.trim_end_matches('.'));
+                let words = tag.get("content").split(' ').map(|word| word.trim_end_matches('.'));
                 for share in words.filter(|word| word.ends_with('%') && word.contains(',')) {
                     self.add("meta", share);
                 }
@@ -276,6 +278,20 @@ mod tests {
         let text = PageText::parse(&html).unwrap();
         assert_eq!(text.index, 7);
         assert_eq!(text.block("baris"), [ROW, CELL, "A &#60;", CELL]);
+    }
+
+    #[test]
+    fn layout_is_read_from_the_body_tag_or_from_the_progress() {
+        for (html, expected) in [
+            ("<body data-index=\"7\" data-layout=\"12\"><new-element>", Some(12)),
+            ("<body><div id=\"progres\" data-live data-bases>", Some(1)),
+            ("<body><section id=\"progres\" data-live aria-label=\"Progres\">", Some(0)),
+            ("<body><p data-layout=\"2\">", None),
+            ("<body data-layout=\"\">", None),
+            ("502 Bad Gateway", None),
+        ] {
+            assert_eq!(layout(html), expected, "{html}");
+        }
     }
 
     #[test]

@@ -11,7 +11,7 @@ use node_setup::text;
 use tally::contest::OPTIONS_MAX;
 use tally::ids::ContestId;
 use tally::region::{Level, RegionCode, StationCode};
-use tally::shares::{Ratio, Shares};
+use tally::shares::Shares;
 use tally::station::TallyState;
 
 use super::finding::{FindingKind, Mismatch};
@@ -49,8 +49,6 @@ pub(crate) struct Numbers {
     /// The votes that remain after disqualifications; `None` if no option is disqualified.
     pub(crate) counted: Option<Vec<u64>>,
     pub(crate) shares: Shares,
-    /// The turnout as release 0.4.0 shows it, which includes voter lists of 0.
-    pub(crate) turnout_of_all_lists: Ratio,
     /// The number of forms behind each figure, if a JSON page states it, in the order of [`FORMS`].
     pub(crate) stated_forms: Option<[u64; 5]>,
 }
@@ -64,6 +62,12 @@ pub(crate) fn form_counts(forms: Option<FigureForms>, counted: u64) -> [u64; 5] 
 }
 
 impl Numbers {
+    /// The number of forms that are in the sums. A page shows it as "TPS masuk".
+    pub(crate) const fn counted_forms(&self) -> u64 {
+        let [reported, held, ..] = self.fields;
+        reported.saturating_sub(held)
+    }
+
     pub(crate) fn votes_at(&self, position: usize) -> u64 {
         self.votes.get(position).copied().unwrap_or(0)
     }
@@ -196,7 +200,8 @@ pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), M
     Ok(())
 }
 
-/// Whether `contestants` repeats the totals: each option at most once, and all votes. Older releases list none.
+/// Whether `contestants` repeats the totals: each option at most once, and all votes. A directory of release 0.4.0
+/// lists none.
 fn contestants_agree(page: &ResultsPage) -> bool {
     let mut left: std::collections::BTreeMap<&String, u128> =
         page.totals.counted().0.iter().map(|(id, votes)| (id, u128::from(*votes))).collect();

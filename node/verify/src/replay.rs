@@ -13,7 +13,7 @@ use tally::aggregate::Totals;
 use tally::ids::{ContestId, LogTime};
 use tally::log::Entry;
 use tally::region::{RegionCode, StationCode};
-use tally::shares::{Ratio, Shares};
+use tally::shares::Shares;
 use tally::station::{EventKind, TallyState};
 use tlog::tile::{self, FULL_WIDTH, Tile, TileKind};
 use tlog::tree::{Frontier, Hash, leaf_hash};
@@ -45,7 +45,6 @@ pub struct RegionLog {
     certified: u64,
     partial: u64,
     shares: Shares,
-    turnout_of_all_lists: Ratio,
 }
 
 /// The state of a station's form after the station's last log entry.
@@ -97,10 +96,9 @@ fn root(hashes: &[Hash]) -> Hash {
     hashes.iter().copied().collect::<Frontier>().head().root
 }
 
-/// What a station's form adds to the shares of its regions, and to the turnout as release 0.4.0 computes it.
-fn shares_of(recount: &Recount, contest: ContestId, station: StationCode) -> (Shares, Ratio) {
-    let form = recount.counted_form(contest, station);
-    form.map(|form| (Shares::of(&form), Ratio::of(form.voted(), form.voter_list()))).unwrap_or_default()
+/// What a station's form adds to the shares of its regions.
+fn shares_of(recount: &Recount, contest: ContestId, station: StationCode) -> Shares {
+    recount.counted_form(contest, station).map(|form| Shares::of(&form)).unwrap_or_default()
 }
 
 fn tile_fault(site: &Site, tile: Tile) -> Finding {
@@ -177,14 +175,10 @@ impl Replay {
 
     /// The recounted numbers of a region or station. All are 0 if it has no form.
     pub(crate) fn numbers(&mut self, contest: ContestId, place: RowPlace) -> Numbers {
-        let (sums, [third, fourth], (shares, turnout_of_all_lists)) = match place {
+        let (sums, [third, fourth], shares) = match place {
             RowPlace::Region(region) => {
                 let log = self.region(contest, region);
-                (
-                    self.recount.sums(contest, region),
-                    [log.certified, log.partial],
-                    (log.shares, log.turnout_of_all_lists),
-                )
+                (self.recount.sums(contest, region), [log.certified, log.partial], log.shares)
             }
             RowPlace::Station(station) => {
                 let log = self.contests.get(&contest).and_then(|logged| logged.stations.get(&station));
@@ -204,7 +198,6 @@ impl Replay {
             votes,
             counted: None,
             shares,
-            turnout_of_all_lists,
             stated_forms: None,
         }
     }
@@ -287,9 +280,9 @@ impl Replay {
 
     fn push(&mut self, entry: Entry, form: &[u8]) -> Result<(), RecountError> {
         let logged = self.contests.get_mut(&entry.contest).ok_or(RecountError::MalformedForm)?;
-        let (shares_before, turnout_before) = shares_of(&self.recount, entry.contest, entry.station);
+        let shares_before = shares_of(&self.recount, entry.contest, entry.station);
         self.recount.push(CheckedEntry::new(entry, form, &logged.options)?)?;
-        let (shares_after, turnout_after) = shares_of(&self.recount, entry.contest, entry.station);
+        let shares_after = shares_of(&self.recount, entry.contest, entry.station);
         let station = logged.stations.entry(entry.station).or_default();
         let before = station.counts();
         *station = StationLog {
@@ -302,8 +295,6 @@ impl Replay {
             (log.index, log.at) = (entry.index, entry.at);
             log.shares.add(shares_after);
             log.shares.remove(shares_before);
-            log.turnout_of_all_lists.add(turnout_after);
-            log.turnout_of_all_lists.remove(turnout_before);
             if entry.at <= self.deadline {
                 log.due_index = entry.index;
             }

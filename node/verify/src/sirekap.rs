@@ -66,7 +66,7 @@ fn percent(reported: u64, stations: u64) -> String {
     format!("{}.{:02}", hundredths / 100, hundredths % 100)
 }
 
-/// The stations that a file gives as its progress. In release 0.4.0, they include held forms.
+/// The stations that a file gives as its progress. In a directory of release 0.4.0, they include held forms.
 fn counted(progress: &Progress) -> u64 {
     progress.counted.unwrap_or(progress.reported)
 }

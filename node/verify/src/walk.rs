@@ -8,6 +8,7 @@ use std::hash::{BuildHasher as _, Hash, RandomState};
 use std::sync::Arc;
 
 use api_contract::dto::results::ResultsPage;
+use api_contract::layout::PAGE_LAYOUT;
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
 use indicatif::ProgressBar;
@@ -18,7 +19,7 @@ use tally::region::{Level, RegionCode};
 use super::ballots::Ballots;
 use super::encoding::Encoding;
 use super::finding::{AuditError, Finding, FindingKind, Findings, excerpt};
-use super::markup::PageText;
+use super::markup::{self, PageText};
 use super::pages::{Content, Page, Rows, check_page, json_path};
 use super::site::{IN_FLIGHT_MAX, Presence, Site};
 use super::{json, sirekap};
@@ -191,11 +192,8 @@ impl Walk<'_> {
     pub(crate) async fn home(&mut self) -> Result<(), AuditError> {
         let home = self.ballots.home().filter(|(_, region)| region.level() < Level::Village);
         let Some((contest, top)) = home else { return Ok(()) };
-        let is_election = self.ballots.catalog.election(&contest).is_some();
         for body in bodies(self.site, "/", true, Presence::Optional).await? {
-            // Release 0.4.0 and earlier begin every election at the nation. The page's link to its data names its region.
-            let is_older = is_election && !String::from_utf8_lossy(&body).contains(&json_path(contest, top));
-            self.add_html("/", (contest, if is_older { RegionCode::NATION } else { top }), true, &body);
+            self.add_html("/", (contest, top), true, &body);
         }
         Ok(())
     }
@@ -227,7 +225,11 @@ impl Walk<'_> {
     }
 
     fn add_html(&mut self, path: &str, (contest, region): Place, is_top: bool, body: &[u8]) {
-        match PageText::parse(&String::from_utf8_lossy(body)) {
+        let html = String::from_utf8_lossy(body);
+        if let Some(layout) = markup::layout(&html).filter(|layout| *layout != PAGE_LAYOUT) {
+            return self.skip_html(path, layout);
+        }
+        match PageText::parse(&html) {
             Ok(text) => {
                 let is_rehearsal = text.block("pita").iter().any(|notice| notice.starts_with("LATIHAN."));
                 let (index, shown) =
@@ -244,12 +246,31 @@ impl Walk<'_> {
             Err(piece) => {
                 let piece = excerpt(piece);
                 let text = text!(
-                    "memuat {piece}, yang tidak ada pada halaman rilis ini",
-                    "it has {piece}, which the pages of this release do not have"
+                    "memuat {piece}, yang tidak ada dalam tata letak {PAGE_LAYOUT}",
+                    "it has {piece}, which the pages of layout {PAGE_LAYOUT} do not have"
                 );
                 self.findings.fault(path, (FindingKind::Ambiguous, text));
             }
         }
+    }
+
+    /// Gives a notice for the first page that has another layout than this verifier's.
+    fn skip_html(&mut self, path: &str, layout: u32) {
+        if self.findings.notices.iter().any(|notice| notice.kind == FindingKind::UnknownLayout) {
+            return;
+        }
+        let text = if layout > PAGE_LAYOUT {
+            text!(
+                "halaman HTML dengan tata letak {layout}, misalnya {path}, tidak dibandingkan; pakai rakit yang lebih baru",
+                "HTML pages of layout {layout}, such as {path}, were not compared; use a newer rakit"
+            )
+        } else {
+            text!(
+                "halaman HTML dari rilis lama, misalnya {path}, tidak dibandingkan; terbitkan lagi, atau pakai rakit dari rilis itu",
+                "HTML pages of an older release, such as {path}, were not compared; publish again, or use the rakit of that release"
+            )
+        };
+        self.findings.notice(FindingKind::UnknownLayout, text);
     }
 
     fn add_json(

@@ -156,24 +156,25 @@ async fn witness_keeps_cosigning_after_a_node_key_is_replaced() {
 
 /// First the site serves a forged page that is newer than its signed vote totals. Then it serves the correct page and
 /// newer totals. The witness must remember the forged page, and report it once the signed totals are at least as new as
-/// that page.
+/// that page. It must also remember that it skipped a page of an unknown layout.
 async fn page_ahead_of_the_totals_is_kept_for_the_next_round(cluster: &Cluster, version: &Path) {
     let older = fs::read(cluster.folder().join("old/current/log/totals")).unwrap();
     let totals = Tampered::bytes(version.join("log/totals"), |bytes| *bytes = older);
     let nation = version.join(format!("api/v1/results/{CONTEST}/0/index.json"));
     let page = Tampered::json(nation, |page| page["totals"]["valid"] = json!(1));
+    let home =
+        Tampered::bytes(version.join("index.html"), |page| *page = b"<body data-layout=\"99\">".into());
     let site = FileServer::start(version).await;
     let words = ["--url", &site.url, "--patience", "2", "--interval", "1"];
     let mut running = Witness::new(cluster, "sabar.json").command(&words);
     let mut running = running.stdout(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
     let mut rounds = BufReader::new(running.stdout.take().unwrap()).lines();
     let mut round_with = async |text: &str| {
-        wait::until(text, async || rounds.next_line().await.unwrap().unwrap().contains(text).then_some(()))
-            .await;
+        wait::until(text, async || rounds.next_line().await.unwrap().filter(|line| line.contains(text))).await
     };
     round_with("no signed totals cover").await;
-    drop((page, totals));
-    round_with("valid: published 1,").await;
+    drop((page, home, totals));
+    assert!(round_with("valid: published 1,").await.contains("unknown-layout"));
     round_with(r#""outcome":"verified""#).await;
 }
 

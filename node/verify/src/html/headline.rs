@@ -2,14 +2,14 @@
 
 use api_contract::dto::text::grouped;
 
-use super::layout::{Layout, percent, progress, share, strings, unlogged_counts};
+use super::layout::{Layout, percent, progress, progress_words, share, strings, unlogged_counts};
 use crate::finding::Mismatch;
 use crate::pages::Numbers;
 
 impl Layout<'_> {
     pub(super) fn headline(&self, numbers: &Numbers) -> Result<(), Mismatch> {
         let ((most, leaders), whole) = (self.leaders(numbers), numbers.counted_sum());
-        if leaders.is_empty() || !self.page.has_headline {
+        if leaders.is_empty() {
             return self.block("ringkas", &[]);
         }
         let names: Vec<String> = leaders.iter().map(|list| self.name(list.head)).collect();
@@ -29,8 +29,8 @@ impl Layout<'_> {
             }
         }
         let (stations, _) = unlogged_counts(self.page.block("progres"));
-        let done = percent(progress(self.counted(numbers), stations));
-        expected.push(format!(", setelah {done} {}.", self.progress_words(numbers)));
+        let done = percent(progress(numbers.counted_forms(), stations));
+        expected.push(format!(", setelah {done} {}.", progress_words(numbers)));
         self.block("ringkas", &expected)
     }
 }

@@ -37,6 +37,12 @@ pub(super) fn progress(reported: u64, stations: u64) -> Option<u128> {
     share(reported, stations).map(|share| share.min(most).max((reported > 0).into()))
 }
 
+/// The words after an amount of stations.
+pub(super) fn progress_words(numbers: &Numbers) -> String {
+    let [_, held, ..] = numbers.fields;
+    if held > 0 { format!("TPS masuk ({} ditahan)", grouped(held)) } else { "TPS masuk".to_owned() }
+}
+
 pub(super) fn percent(share: Option<u128>) -> String {
     share.map_or_else(|| "\u{2013}".to_owned(), |share| format!("{},{:02}%", share / 100, share % 100))
 }
@@ -149,25 +155,9 @@ impl<'l> Layout<'l> {
         same(name, self.page.block(name), expected)
     }
 
-    /// The number of stations that the page must show as "TPS masuk".
-    pub(super) fn counted(&self, numbers: &Numbers) -> u64 {
-        let [reported, held, ..] = numbers.fields;
-        if self.page.has_bases { reported.saturating_sub(held) } else { reported }
-    }
-
-    /// The words after an amount of stations.
-    pub(super) fn progress_words(&self, numbers: &Numbers) -> String {
-        let [_, held, ..] = numbers.fields;
-        if held > 0 && self.page.has_bases {
-            format!("TPS masuk ({} ditahan)", grouped(held))
-        } else {
-            "TPS masuk".to_owned()
-        }
-    }
-
-    /// The short name of a ballot line. Release 0.3.0 has no short names, so for its pages this returns the full name.
+    /// The short name of a ballot line.
     pub(super) fn name(&self, line: &Line<'_>) -> String {
-        let label = self.labels.get(line.position).filter(|_| self.page.has_headline);
+        let label = self.labels.get(line.position);
         label.map_or(&line.option.name, |label| &label.short_name).clone()
     }
 

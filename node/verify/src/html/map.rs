@@ -4,7 +4,9 @@ use api_contract::dto::text::grouped;
 use api_contract::shades::shade;
 use tally::region::{Level, RegionCode};
 
-use super::layout::{ABROAD, Child, Layout, percent, progress, same, share, strings, text_at};
+use super::layout::{
+    ABROAD, Child, Layout, percent, progress, progress_words, same, share, strings, text_at,
+};
 use crate::finding::Mismatch;
 use crate::markup::{ROW, THIN};
 
@@ -33,13 +35,13 @@ impl Layout<'_> {
             let Some(child) = children.iter().find(|child| child.link == text_at(shown, 0)) else {
                 return same("petak", shown, &[]);
             };
-            let (counted, stations) = (self.counted(&child.numbers), child.stations);
+            let (counted, stations) = (child.numbers.counted_forms(), child.stations);
             let done =
                 progress(counted, stations).map_or_else(|| "0%".to_owned(), |done| percent(Some(done)));
             let whole_percent = (counted * 100).checked_div(stations).unwrap_or(0).min(100);
             let shown_title = text_at(shown, if text_at(shown, 1) == THIN { 2 } else { 1 });
             let (name, _) = shown_title.rsplit_once(": ").unwrap_or_default();
-            let words = self.progress_words(&child.numbers);
+            let words = progress_words(&child.numbers);
             let mut title =
                 format!("{name}: {done}, {} dari {} {words}", grouped(counted), grouped(stations));
             let (most, leaders) = self.leaders(&child.numbers);
@@ -51,21 +53,14 @@ impl Layout<'_> {
                     let share = |votes| share(votes, child.numbers.counted_sum());
                     let number = only.head.number();
                     color = self.labels.get(only.head.position).map(|label| label.color.clone());
-                    // Pages of release 0.4.0 and earlier give the leader's share, and have one shade.
-                    if self.page.has_bases {
-                        let votes = self.lists.iter().map(|list| list.votes(&child.numbers));
-                        let second = votes.filter(|votes| *votes < most).max().unwrap_or(0);
-                        let margin = share(most).zip(share(second)).map(|(one, two)| one - two);
-                        title = format!(
-                            "{title}; nomor {number} unggul {}",
-                            percent(margin).replace('%', " poin")
-                        );
-                        let margin = margin.and_then(|margin| u64::try_from(margin).ok()).unwrap_or(0);
-                        is_thin = whole_percent < THIN_PERCENT;
-                        color = color.as_deref().filter(|_| !is_thin).map(|own| shade(own, margin)).or(color);
-                    } else {
-                        title = format!("{title}; nomor {number} unggul dengan {}", percent(share(most)));
-                    }
+                    let votes = self.lists.iter().map(|list| list.votes(&child.numbers));
+                    let second = votes.filter(|votes| *votes < most).max().unwrap_or(0);
+                    let margin = share(most).zip(share(second)).map(|(one, two)| one - two);
+                    title =
+                        format!("{title}; nomor {number} unggul {}", percent(margin).replace('%', " poin"));
+                    let margin = margin.and_then(|margin| u64::try_from(margin).ok()).unwrap_or(0);
+                    is_thin = whole_percent < THIN_PERCENT;
+                    color = color.as_deref().filter(|_| !is_thin).map(|own| shade(own, margin)).or(color);
                     led.push((only.head.position, child.code == ABROAD));
                     number
                 }
@@ -73,7 +68,7 @@ impl Layout<'_> {
             };
             let mut expected = strings![&child.link, if is_thin { THIN } else { "" }, title];
             expected.retain(|text| !text.is_empty());
-            expected.extend(self.page.has_headline.then(|| format!("{whole_percent}%")));
+            expected.push(format!("{whole_percent}%"));
             expected.extend(color);
             expected.extend(with_leaders.then_some(mark));
             // The remaining texts are the region's name.

@@ -3,6 +3,8 @@
 //! Invariant: this module computes the expected texts of each page block from the recount. The page must show them in
 //! the same order. The module shares only names and colours with the code that renders pages. It trusts a value on the
 //! page only if the log lacks that value, such as the number of stations.
+//!
+//! The module knows one layout. [`api_contract::layout::PAGE_LAYOUT`] says when a change here needs a new number.
 
 mod figures;
 mod headline;
@@ -83,9 +85,7 @@ impl Layout<'_> {
                 grouped(votes) + " suara",
                 "100%"
             ]);
-            // Pages of release 0.3.0 have no headline. They draw each bar twice, the second time with a pattern.
-            let bar = share.map_or_else(|| width(None), length);
-            bars.extend(std::iter::repeat_n(bar, if self.page.has_headline { 1 } else { 2 }));
+            bars.push(share.map_or_else(|| width(None), length));
             bars.extend(axis.line.into_iter().flat_map(|line| [length(line), length(line)]));
             if !list.candidates.is_empty() {
                 let row = |label: String, votes| strings![ROW, CELL, label, CELL, grouped(votes)];
@@ -113,34 +113,30 @@ impl Layout<'_> {
         Ok(())
     }
 
-    /// Compares the progress, the sums, the log index and the link preview.
+    /// Compares the progress, the sums, the version and the link preview.
     fn summary(&self, numbers: &Numbers) -> Result<(), Mismatch> {
         let [reported, held, certified, partial, ..] = numbers.fields;
         let (stations, flagged) = unlogged_counts(self.page.block("progres"));
-        let done = progress(self.counted(numbers), stations);
-        let counts = format!("{} dari {} TPS masuk", grouped(self.counted(numbers)), grouped(stations));
+        let done = progress(numbers.counted_forms(), stations);
+        let counts = format!("{} dari {} TPS masuk", grouped(numbers.counted_forms()), grouped(stations));
         let mut expected = strings![percent(done), counts, "100%", width(done)];
-        let flagged_words = if self.page.has_headline { "ditandai" } else { "ditandai janggal" };
-        let missing = if self.page.has_bases && held > 0 { stations.saturating_sub(reported) } else { 0 };
+        let missing = if held > 0 { stations.saturating_sub(reported) } else { 0 };
         expected.extend(marks([
             (held, "ditahan, tidak dijumlahkan"),
             (missing, "belum masuk"),
-            (flagged, flagged_words),
+            (flagged, "ditandai"),
         ]));
         expected.extend(marks([(partial, "belum lengkap"), (certified, "disahkan")]));
         self.block("progres", &expected)?;
 
-        let (version, index) = (text_at(self.page.block("asal"), 1), grouped(self.page.index));
+        let version = text_at(self.page.block("asal"), 1);
         let expected = if reported == 0 && version == "versi 0" {
             strings!["Belum ada formulir yang masuk"]
         } else {
-            let stations = if self.page.has_headline { String::new() } else { percent(done) + " TPS masuk" };
-            strings!["Data per", text_at(self.page.block("per"), 1), stations]
+            strings!["Data per", text_at(self.page.block("per"), 1)]
         };
         self.block("per", &expected)?;
-        // Pages of release 0.4.0 and earlier also show the log index.
-        let index = if self.page.has_bases { Vec::new() } else { strings![",", format!("indeks {index}")] };
-        self.block("asal", &[strings!["Data wilayah ini:", version], index, strings!["."]].concat())?;
+        self.block("asal", &strings!["Data wilayah ini:", version, "."])?;
 
         self.figures(numbers)?;
 
@@ -170,7 +166,7 @@ impl Layout<'_> {
             let [reported, held, ..] = numbers.fields;
             let (stations, flagged) =
                 unlogged_counts(shown.rsplit(|text| text == CELL).next().unwrap_or(&[]));
-            let counted = self.counted(&numbers);
+            let counted = numbers.counted_forms();
             let done = progress(counted, stations);
             expected.extend(strings![ROW, CELL, &link, text_at(shown, 2)]);
             expected.extend(self.cells(&numbers));
@@ -209,8 +205,7 @@ impl Layout<'_> {
     /// The expected cells of a table row, between the region's name and its progress.
     fn cells(&self, numbers: &Numbers) -> Vec<String> {
         let whole = numbers.counted_sum();
-        let bar =
-            |votes| share(votes, whole).filter(|_| self.page.has_headline).map(|share| width(Some(share)));
+        let bar = |votes| share(votes, whole).map(|share| width(Some(share)));
         let cell = |votes, detail: String| {
             strings![CELL, percent(share(votes, whole)), detail, bar(votes).unwrap_or_default()]
         };
@@ -227,7 +222,7 @@ impl Layout<'_> {
                 strings![CELL, percent(share(most, whole)), format!("Seri: nomor {}", tied.join(", "))]
             }
         };
-        let votes = match self.figure(numbers, FigureKind::Valid) {
+        let votes = match figures::figure(numbers, FigureKind::Valid) {
             _ if !self.lines.is_empty() => grouped(whole),
             (number, Some(basis)) => format!("{number} ({basis})"),
             (number, None) => number,

@@ -53,13 +53,7 @@ impl Layout<'_> {
         numbers: &Numbers,
         children: &[Child],
     ) -> Result<Axis, Mismatch> {
-        if !self.page.has_headline {
-            return self.block("garis", &[]).map(|()| Axis { scale: WHOLE, line: None });
-        }
-        // Pages of release 0.4.0 state only the president's rule, in other words.
-        let states_rule = self.page.has_bases;
-        let (mut notes, marks_half) =
-            if states_rule { self.rule(region, numbers, children) } else { (Vec::new(), false) };
+        let (mut notes, marks_half) = self.rule(region, numbers, children);
         let threshold =
             text_at(self.page.block("garis"), notes.len()).strip_prefix(THRESHOLD).and_then(leading_share);
         let mut line = threshold.filter(|_| self.election.is_some());
@@ -68,12 +62,6 @@ impl Layout<'_> {
         } else if marks_half {
             line = Some(WHOLE / 2);
             notes.push("Garis tegak: batas 50,00%.".to_owned());
-        } else if !states_rule
-            && self.contest.kind == "ppwp"
-            && [region, self.contest.region()] == [RegionCode::NATION; 2]
-        {
-            line = Some(WHOLE / 2);
-            notes = self.first_round(numbers, children);
         }
         let shares = self.lists.iter().filter_map(|list| share(list.votes(numbers), numbers.counted_sum()));
         let longest = shares.chain(line).max().filter(|_| self.lines.len() > COLUMNS_MAX);
@@ -201,27 +189,6 @@ impl Layout<'_> {
         }
         let tied = running.iter().filter(|list| Some(list.votes(numbers)) == fifth).count();
         format!("{holders} {tied} calon seri untuk {open} kursi; sebaran suara yang lebih merata menentukan.")
-    }
-
-    fn first_round(&self, numbers: &Numbers, children: &[Child]) -> Vec<String> {
-        if self.lists.len() < 3 {
-            return strings!["Untuk menang perlu lebih dari 50% suara (garis tegak)."];
-        }
-        let all = children.iter().filter(|child| child.code != ABROAD).count();
-        let mut notes = vec![format!(
-            "Menang satu putaran perlu lebih dari 50% suara (garis tegak), dan sedikitnya 20% di {} dari {all} provinsi.",
-            all / 2 + 1
-        )];
-        let (most, leaders) = self.leaders(numbers);
-        if let [leader] = leaders[..] {
-            let ((spread, _), name) = (spread(leader, children), self.name(leader.head));
-            let own = percent(share(most, numbers.counted_sum()));
-            let not = if spread > all / 2 && most > numbers.counted_sum() / 2 { "" } else { "belum " };
-            notes.push(format!(
-                "Sejauh ini {name} {not}memenuhi syarat itu: {own} suara, dan sedikitnya 20% di {spread} provinsi."
-            ));
-        }
-        notes
     }
 }
 

@@ -65,10 +65,10 @@ struct Memory {
     replay: Replay,
     /// The top-level pages (`Page::is_top`) from the last successful round. An HTTP cache may serve them again.
     verified: Vec<Page>,
-    /// Pages that were newer than the last round's signed totals, and their fetch time. The next round checks these
-    /// pages instead of fetching new ones. New pages would always be too new to check if totals are signed at intervals
-    /// longer than `patience`.
-    uncovered: Option<(Instant, PagesByUrl)>,
+    /// Pages that were newer than the last round's signed totals, their fetch time, and the notices about what was
+    /// fetched but not compared. The next round checks these pages instead of fetching new ones. New pages would always
+    /// be too new to check if totals are signed at intervals longer than `patience`.
+    uncovered: Option<(Instant, PagesByUrl, Vec<Finding>)>,
     /// When the recount last had to start over because a page was outdated.
     restarted: Option<Instant>,
 }
@@ -131,8 +131,8 @@ impl Witness {
         let serving = sites.iter().zip(ballots).enumerate().filter(|(at, _)| heads.positions.contains(at));
         let selection = Selection::Sample(&sample);
         let mut checks: Vec<_> = serving.map(|(_, (site, of))| SiteCheck::new(site, of, selection)).collect();
-        let (fetched, unreachable) = match memory.resume(heads.best.origin(), &mut checks) {
-            Some(fetched) => (fetched, Vec::new()),
+        let (fetched, notices) = match memory.resume(heads.best.origin(), &mut checks) {
+            Some(resumed) => resumed,
             None => collect(&mut checks).await?,
         };
         let newest = checks.iter().filter_map(SiteCheck::awaited_index).max().unwrap_or(0);
@@ -141,7 +141,7 @@ impl Witness {
             tokio::time::sleep(POLL_PAUSE).await;
             heads = heads::check(sites, state, *accept_new_log, report).await?;
         }
-        report.notices.extend(unreachable);
+        report.notices.extend(notices);
         report.trusted_keys = trusted_origin.as_deref() == Some(heads.best.origin());
         let repeated = memory.prepare(&heads, &mut checks);
         memory.replay.deadline = deadline;
@@ -158,7 +158,7 @@ impl Witness {
         }
         record(&checks, !repeated.is_empty(), &heads, report);
         if report.faults.is_empty() {
-            memory.keep_uncovered(fetched, &checks)?;
+            memory.keep_uncovered(fetched, &checks, &report.notices)?;
         }
         *recheck = None;
         if report.faults.is_empty() {
@@ -195,28 +195,35 @@ fn record(checks: &[SiteCheck<'_>], has_repeated: bool, heads: &Heads<'_>, repor
 }
 
 impl Memory {
-    /// Puts the pages that the last round saved back into `checks`, and returns the time they were fetched. A round
+    /// Puts the pages that the last round saved back into `checks`, and returns their fetch time and notices. A round
     /// saves pages that are newer than the signed totals.
-    fn resume(&mut self, origin: &str, checks: &mut Vec<SiteCheck<'_>>) -> Option<Instant> {
+    fn resume(&mut self, origin: &str, checks: &mut Vec<SiteCheck<'_>>) -> Option<(Instant, Vec<Finding>)> {
         let is_recent =
-            |(fetched, _): &(Instant, _)| self.origin == origin && fetched.elapsed() < UNCOVERED_MAX;
-        let (fetched, mut pages) = self.uncovered.take().filter(is_recent)?;
+            |(fetched, ..): &(Instant, _, _)| self.origin == origin && fetched.elapsed() < UNCOVERED_MAX;
+        let (fetched, mut pages, notices) = self.uncovered.take().filter(is_recent)?;
         checks.retain(|check| pages.contains_key(check.site.name()));
         for check in checks {
             check.collection.pages = pages.remove(check.site.name()).unwrap_or_default();
         }
-        Some(fetched)
+        Some((fetched, notices))
     }
 
     /// Fails if any page is newer than the signed totals. Saves those pages so that the next round can check them.
-    fn keep_uncovered(&mut self, fetched: Instant, checks: &[SiteCheck<'_>]) -> Result<(), Failure> {
+    fn keep_uncovered(
+        &mut self,
+        fetched: Instant,
+        checks: &[SiteCheck<'_>],
+        notices: &[Finding],
+    ) -> Result<(), Failure> {
         let waiting = || checks.iter().filter_map(|check| Some((check, check.awaited_index()?)));
         let Some((url, index)) = waiting().next().map(|(check, index)| (check.site.name(), index)) else {
             return Ok(());
         };
         let pages =
             waiting().map(|(check, _)| (check.site.name().to_owned(), check.collection.pages.clone()));
-        self.uncovered = Some((fetched, pages.collect()));
+        let is_kept =
+            |notice: &&Finding| matches!(notice.kind, FindingKind::UnknownLayout | FindingKind::UnknownField);
+        self.uncovered = Some((fetched, pages.collect(), notices.iter().filter(is_kept).cloned().collect()));
         Err(Failure::unavailable(text!(
             "{url}: menampilkan hasil indeks {index}, yang belum dicakup total bertanda tangan; ulangi nanti atau naikkan --patience",
             "{url}: shows results of index {index}, which no signed totals cover yet; try again later or raise --patience"

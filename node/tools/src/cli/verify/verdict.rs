@@ -202,7 +202,8 @@ impl Report {
             return Err(keys_required(is_strict));
         }
         if let Some(notice) = self.notices.iter().find(|notice| notice.kind != FindingKind::Stale) {
-            return Err(inconclusive(notice.line(), is_strict));
+            // A site of another release has failed no check, so `--strict` does not call it a fault.
+            return Err(inconclusive(notice.line(), is_strict && notice.kind != FindingKind::UnknownLayout));
         }
         if let count @ 1.. = self.sirekap_undecided {
             return Err(Failure::unavailable(text!(
