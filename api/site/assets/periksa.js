@@ -11,6 +11,8 @@ const WITNESSES_MAX = 32;
 const BEHIND_MS_MAX = 600_000;
 const STORAGE_KEY = "rakit-kunci";
 const [WITHDRAWAL, HELD] = [8, 4];
+/** The last kind of entry in docs/reference/log.md. A later kind may mean anything for the form and the sums. */
+const KIND_MAX = 12;
 /** The mark of each outcome, the worst first. */
 const MARKS = { bad: "Gagal", warn: "Perhatian", open: "Belum diperiksa", good: "Cocok", note: "Info" };
 const VERDICTS = {
@@ -22,6 +24,7 @@ const VERDICTS = {
 const UNSUPPORTED = {
   "SHA-256": "Peramban hanya mau memeriksa lewat alamat https. Buka alamat https, atau pakai perintah rakit verify.",
   Ed25519: "Peramban ini belum bisa memeriksa tanda tangan. Perbarui peramban, atau pakai perintah rakit verify.",
+  entry: "Jenis catatan ini belum dikenal. Muat ulang halaman ini, atau pakai rakit verify yang lebih baru.",
 };
 const PHOTOS_UNCHECKED = ["note", "Sidik foto tidak diperiksa di halaman ini."];
 
@@ -205,6 +208,7 @@ async function totals(text, entry, now) {
 
 function included(proof) {
   return log.verifyIncluded(proof).then(() => {
+    if (proof.entry.kind > KIND_MAX) throw new log.Unsupported("entry");
     need(proof.entry.station === place.dataset.station && proof.entry.contest === place.dataset.contest);
     return ["good", `Revisi ${proof.entry.revision} tercatat di baris ke-${grouped(proof.position + 1)} dari ${grouped(proof.checkpoint.size)}.`];
   });
@@ -230,10 +234,14 @@ function stationChecks(now) {
     return ["good", "Angka di halaman ini sama dengan yang tercatat."];
   };
   const waiting = proof.entry.kind === WITHDRAWAL ? ["note", "Formulir ini disisihkan, jadi tidak ikut dijumlahkan."] : ["open", "Bukti penjumlahan belum terbit. Muat ulang sebentar lagi."];
-  return [
-    ["Angka formulir", numbers],
+  const logged = [
     ["Tempat formulir dalam catatan", () => included(proof)],
     ["Segel catatan", async () => ["good", `Catatan disegel oleh ${await sealed(proof.checkpoint, now)}.`]],
+  ];
+  if (proof.entry.kind > KIND_MAX) return [...logged, ...logChecks(now, proof.position)];
+  return [
+    ["Angka formulir", numbers],
+    ...logged,
     ["Penjumlahan", () => (sums ? totals(sums, proof.entry, now) : waiting)],
     ["Sidik foto", () => (photographed ? photos(photographed, now) : textOf("sidik-foto") && PHOTOS_UNCHECKED)],
     ...logChecks(now, proof.position),

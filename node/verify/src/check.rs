@@ -144,6 +144,31 @@ impl<'c> SiteCheck<'c> {
         log: &Statement,
         accepted: &[ContestId],
     ) -> Result<(), AuditError> {
+        if let Some(text) = replay.unknown_entry() {
+            // The recount reaches no remaining page, and it does not know which pages must exist.
+            self.collection.pages.clear();
+            self.findings.notice(FindingKind::UnknownEntry, text);
+        } else {
+            self.check_completeness(replay, log, accepted).await?;
+        }
+        let findings = &mut self.findings;
+        if findings.has_faults() && !findings.is_certain {
+            if self.site.is_live() && self.ballots.refresh(self.site).await? {
+                findings.unsettled =
+                    Some(text!("{CONTESTS} baru saja berubah", "{CONTESTS} has just changed"));
+            }
+            findings.withdraw_if_unsettled();
+        }
+        Ok(())
+    }
+
+    /// Checks that the site has the contests and the pages that the log calls for.
+    async fn check_completeness(
+        &mut self,
+        replay: &mut Replay,
+        log: &Statement,
+        accepted: &[ContestId],
+    ) -> Result<(), AuditError> {
         let mut unlisted = logged(replay);
         unlisted.retain(|id| {
             !self.ballots.listed.contains_key(id) && self.ballots.catalog.election(id).is_none()
@@ -176,14 +201,6 @@ impl<'c> SiteCheck<'c> {
             self.findings.notice(FindingKind::Excluded, text);
         }
         self.check_files(replay, log);
-        let findings = &mut self.findings;
-        if findings.has_faults() && !findings.is_certain {
-            if self.site.is_live() && self.ballots.refresh(self.site).await? {
-                findings.unsettled =
-                    Some(text!("{CONTESTS} baru saja berubah", "{CONTESTS} has just changed"));
-            }
-            findings.withdraw_if_unsettled();
-        }
         Ok(())
     }
 

@@ -34,6 +34,7 @@ pub enum FindingKind {
     Excluded,
     UnknownField,
     UnknownLayout,
+    UnknownEntry,
     Depth,
 }
 

@@ -2,6 +2,9 @@
 //!
 //! Invariant: after [`Replay::advance`] has succeeded, the downloaded entries, the site's hash tiles and the totals all
 //! match the signed checkpoint. After a fault the replay holds unverified entries and must be dropped.
+//!
+//! An unknown entry may change any sum, so counting ends before it. The later entries are still checked against the
+//! signed root, and their forms against their digests. The totals are not: see [`Replay::unknown_entry`].
 
 use std::collections::{BTreeMap, btree_map};
 
@@ -20,6 +23,7 @@ use tlog::tree::{Frontier, Hash, leaf_hash};
 use transparency::forms::Options;
 use transparency::recount::{CheckedEntry, Recount, RecountError};
 use transparency::totals::Sums;
+use transparency::unknown::is_unknown;
 
 use super::finding::{AuditError, Finding, FindingKind};
 use super::pages::{Numbers, RowPlace};
@@ -90,6 +94,8 @@ pub struct Replay {
     bundle_roots: Vec<Hash>,
     /// How many tiles at the start of tile level 1 are already verified.
     verified_tiles: u64,
+    /// The position of the first entry that needs a later release.
+    first_unknown: Option<u64>,
 }
 
 fn root(hashes: &[Hash]) -> Hash {
@@ -149,6 +155,15 @@ async fn logged_contest(site: &Site, contest: ContestId) -> Result<LoggedContest
 impl Replay {
     pub const fn size(&self) -> u64 {
         self.recount.size()
+    }
+
+    /// The notice about an entry that ended the count. If there is one, the signed totals were not recounted.
+    pub fn unknown_entry(&self) -> Option<String> {
+        let position = self.first_unknown?;
+        Some(text!(
+            "jenis entri {position} tidak dikenal, jadi total dan halaman sesudahnya tidak dihitung ulang; pakai rakit yang lebih baru",
+            "entry {position} is of an unknown kind, so the totals and pages after it were not recounted; use a newer rakit"
+        ))
     }
 
     pub fn forms(&self) -> usize {
@@ -232,6 +247,9 @@ impl Replay {
             return Err(fault(FindingKind::Tile, text));
         }
         self.check_upper_tiles(tiles).await?;
+        if self.first_unknown.is_some() {
+            return Ok(());
+        }
         if statement.totals.is_some_and(|signed| signed != self.recount.totals().root()) {
             let text = text!(
                 "total yang ditandatangani bukan jumlah formulir dari {size} entri itu",
@@ -263,14 +281,19 @@ impl Replay {
             if position < counted {
                 continue;
             }
-            let entry = Entry::decode(entry).ok_or_else(|| tile_fault(site, *tile))?;
-            if let btree_map::Entry::Vacant(place) = self.contests.entry(entry.contest) {
-                place.insert(logged_contest(site, entry.contest).await?);
+            if is_unknown(entry) {
+                self.first_unknown.get_or_insert(position);
+                self.recount.skip(leaf_hash(entry));
+            } else {
+                let entry = Entry::decode(entry).ok_or_else(|| tile_fault(site, *tile))?;
+                if let btree_map::Entry::Vacant(place) = self.contests.entry(entry.contest) {
+                    place.insert(logged_contest(site, entry.contest).await?);
+                }
+                if self.first_unknown.is_none() && entry.index > self.recount.index() {
+                    reached(entry.index - 1, self);
+                }
+                self.push(entry, form).map_err(|error| form_fault(site, position, &entry, error))?;
             }
-            if entry.index > self.recount.index() {
-                reached(entry.index - 1, self);
-            }
-            self.push(entry, form).map_err(|error| form_fault(site, position, &entry, error))?;
             if self.size().is_multiple_of(FULL_WIDTH.into()) {
                 self.bundle_roots.push(root(&leaves));
             }
@@ -280,8 +303,13 @@ impl Replay {
 
     fn push(&mut self, entry: Entry, form: &[u8]) -> Result<(), RecountError> {
         let logged = self.contests.get_mut(&entry.contest).ok_or(RecountError::MalformedForm)?;
+        let checked = CheckedEntry::new(entry, form, &logged.options)?;
+        if self.first_unknown.is_some() {
+            self.recount.skip(checked.leaf());
+            return Ok(());
+        }
         let shares_before = shares_of(&self.recount, entry.contest, entry.station);
-        self.recount.push(CheckedEntry::new(entry, form, &logged.options)?)?;
+        self.recount.push(checked)?;
         let shares_after = shares_of(&self.recount, entry.contest, entry.station);
         let station = logged.stations.entry(entry.station).or_default();
         let before = station.counts();

@@ -18,4 +18,5 @@ pub mod recount;
 #[cfg(test)]
 mod tests;
 pub mod totals;
+pub mod unknown;
 pub mod witnesses;

@@ -10,13 +10,14 @@ use tlog::tree::{Hash, leaf_hash};
 use crate::checkpoint::Statement;
 use crate::encoding::{from_base64, parse_hash, to_base64};
 use crate::error::ProofError;
+use crate::unknown::is_unknown;
 
 pub const HEADER: &str = "c2sp.org/tlog-proof@v1";
 
 /// An entry, its inclusion proof and a checkpoint.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct ReceiptProof {
-    pub entry: Entry,
+pub struct ReceiptProof<E = Entry> {
+    pub entry: E,
     /// The entry's position in the transparency log, from 0.
     pub position: u64,
     /// The inclusion proof: sibling hashes from the leaf up to the root.
@@ -25,14 +26,13 @@ pub struct ReceiptProof {
     pub note: Note,
 }
 
-impl ReceiptProof {
-    /// Parses the file, as `Display` writes it.
-    pub fn parse(text: &str) -> Result<Self, ProofError> {
+impl<E> ReceiptProof<E> {
+    fn parse_with(text: &str, decode: fn(Vec<u8>) -> Option<E>) -> Result<Self, ProofError> {
         let (proof, note) = text.split_once("\n\n").ok_or(ProofError::Malformed("proof"))?;
         let mut lines = proof.split('\n');
         let mut line = |prefix: &str| lines.next()?.strip_prefix(prefix);
         line(HEADER).filter(|rest| rest.is_empty()).ok_or(ProofError::Malformed("first line"))?;
-        let entry = line("extra ").and_then(from_base64).and_then(|bytes| Entry::decode(&bytes));
+        let entry = line("extra ").and_then(from_base64).and_then(decode);
         let position = line("index ").and_then(|position| position.parse().ok());
         Ok(Self {
             entry: entry.ok_or(ProofError::Malformed("entry"))?,
@@ -42,14 +42,37 @@ impl ReceiptProof {
         })
     }
 
-    /// Checks that the entry is in the checkpoint's Merkle tree. Check the signatures separately, with
-    /// [`crate::keys::KeyList::verify`].
-    pub fn verify(&self) -> Result<Statement, ProofError> {
+    fn include(&self, entry: &[u8]) -> Result<Statement, ProofError> {
         let statement = Statement::unverified(&self.note)?;
-        if !includes(&statement.head, self.position, &leaf_hash(&self.entry.encode()), &self.path) {
+        if !includes(&statement.head, self.position, &leaf_hash(entry), &self.path) {
             return Err(ProofError::NotIncluded);
         }
         Ok(statement)
+    }
+}
+
+impl ReceiptProof {
+    /// Parses the file, as `Display` writes it.
+    pub fn parse(text: &str) -> Result<Self, ProofError> {
+        Self::parse_with(text, |bytes| Entry::decode(&bytes))
+    }
+
+    /// Checks that the entry is in the checkpoint's Merkle tree. Check the signatures separately, with
+    /// [`crate::keys::KeyList::verify`].
+    pub fn verify(&self) -> Result<Statement, ProofError> {
+        self.include(&self.entry.encode())
+    }
+}
+
+impl ReceiptProof<Vec<u8>> {
+    /// Parses the proof of an [unknown entry](is_unknown); `None` for any other file.
+    pub fn parse_unknown(text: &str) -> Option<Self> {
+        Self::parse_with(text, |bytes| is_unknown(&bytes).then_some(bytes)).ok()
+    }
+
+    /// Like [`ReceiptProof::verify`].
+    pub fn verify_unknown(&self) -> Result<Statement, ProofError> {
+        self.include(&self.entry)
     }
 }
 

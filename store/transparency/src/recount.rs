@@ -122,6 +122,11 @@ impl Recount {
         Ok(())
     }
 
+    /// Adds the next entry to the Merkle tree without counting it. The sums then stay those of the earlier entries.
+    pub fn skip(&mut self, leaf: Hash) {
+        self.frontier.push(leaf);
+    }
+
     /// The size and root of the Merkle tree over the entries counted so far.
     pub fn head(&self) -> TreeHead {
         self.frontier.head()

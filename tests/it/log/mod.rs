@@ -4,6 +4,7 @@ mod forgeries;
 mod go_client;
 mod random_edits;
 mod releases;
+mod resigned;
 mod sample_site;
 mod serving;
 mod verify;

@@ -1,6 +1,7 @@
 //! One round of a witness: check the checkpoints, recount, compare the served totals, cosign.
 //!
 //! Invariant: if the recount finds a fault in the log, the recount is discarded and the next round starts at entry 0.
+//! Totals that follow an unknown entry were not recounted, so they are never cosigned.
 
 use std::collections::BTreeMap;
 use std::hash::RandomState;
@@ -156,12 +157,16 @@ impl Witness {
             ))
             .into());
         }
-        record(&checks, !repeated.is_empty(), &heads, report);
+        let unknown_entry = memory.replay.unknown_entry();
+        record(&checks, repeated.is_empty() && unknown_entry.is_none(), &heads, report);
         if report.faults.is_empty() {
             memory.keep_uncovered(fetched, &checks, &report.notices)?;
         }
         *recheck = None;
         if report.faults.is_empty() {
+            if let Some(text) = unknown_entry {
+                return Err(Failure::precondition(text).into());
+            }
             if let Some(failure) = checks.iter().find_map(|check| check.findings.unsettled_failure()) {
                 return Err(failure.into());
             }
@@ -171,7 +176,7 @@ impl Witness {
     }
 }
 
-fn record(checks: &[SiteCheck<'_>], has_repeated: bool, heads: &Heads<'_>, report: &mut RoundReport) {
+fn record(checks: &[SiteCheck<'_>], expects_pages: bool, heads: &Heads<'_>, report: &mut RoundReport) {
     let totals = &heads.best.totals;
     for SiteCheck { site, collection, compared, findings, .. } in checks {
         let json = compared.iter().filter(|page| page.is_json()).count();
@@ -185,7 +190,7 @@ fn record(checks: &[SiteCheck<'_>], has_repeated: bool, heads: &Heads<'_>, repor
         report.notices.extend(findings.notices.iter().cloned());
     }
     let is_waiting = checks.iter().any(|check| check.awaited_index().is_some());
-    if report.compared == 0 && !has_repeated && !is_waiting && totals.statement.head.size > 0 {
+    if report.compared == 0 && expects_pages && !is_waiting && totals.statement.head.size > 0 {
         let text = text!(
             "tidak ada halaman hasil yang dibandingkan; hanya total bertanda tangan yang diperiksa",
             "no page of results was compared; only the signed totals were checked"

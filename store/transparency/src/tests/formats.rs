@@ -19,6 +19,7 @@ use crate::error::ProofError;
 use crate::forms::{self, Options};
 use crate::recount::{CheckedEntry, Recount, RecountError};
 use crate::totals::{Advance, SavedTree, SignedTotals, TotalsProof, TotalsTree};
+use crate::unknown::is_unknown;
 
 fn entry() -> Entry {
     Entry {
@@ -45,6 +46,19 @@ fn entry_matches_golden_bytes() {
     assert_eq!((hex(&bytes), Entry::decode(&bytes)), (golden, Some(entry())));
     let whole = |length: &usize| Entry::decode(&bytes[..*length]).is_some();
     assert_eq!((0..bytes.len()).filter(whole).collect::<Vec<_>>(), [bytes.len() - 32]);
+}
+
+#[test]
+fn only_a_later_version_or_kind_makes_an_entry_unknown() {
+    let bytes = entry().encode();
+    assert!(!(0..=bytes.len()).any(|length| is_unknown(&bytes[..length])));
+    for (position, byte, expected) in
+        [(0, 2, true), (1, 200, true), (0, 0, false), (1, 0, false), (2, 9, false)]
+    {
+        let mut changed = bytes.clone();
+        changed[position] = byte;
+        assert_eq!((Entry::decode(&changed), is_unknown(&changed)), (None, expected), "{changed:?}");
+    }
 }
 
 #[test]

@@ -98,6 +98,7 @@ export async function verifyConsistent(one, other, tile) {
 
 function parseEntry(bytes) {
   const { take, number, left } = reader(bytes);
+  if (bytes[0] > 1) throw new Unsupported("entry");
   need(number(1) === 1, "version");
   const entry = {
     bytes, kind: number(1), state: number(1), station: String(number(8)), event: number(4), revision: number(4), leafIndex: number(8),

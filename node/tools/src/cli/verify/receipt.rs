@@ -53,7 +53,8 @@ struct CheckedProof {
     statement: Statement,
     /// The JSON output fields that are specific to this kind of proof.
     details: Value,
-    lines: Vec<String>,
+    /// What the proof shows; `None` if its entry needs a later release.
+    lines: Option<Vec<String>>,
 }
 
 fn event_name(kind: EventKind) -> String {
@@ -74,6 +75,11 @@ fn event_name(kind: EventKind) -> String {
 }
 
 fn check_receipt(text: &str) -> Result<CheckedProof, ProofError> {
+    if let Some(proof) = ReceiptProof::parse_unknown(text) {
+        let statement = proof.verify_unknown()?;
+        let details = json!({"proof": "receipt", "entry": null});
+        return Ok(CheckedProof { note: proof.note, statement, details, lines: None });
+    }
     let proof = ReceiptProof::parse(text)?;
     let statement = proof.verify()?;
     let Entry { kind, state, contest, station, revision, leaf_index, index, .. } = proof.entry;
@@ -108,7 +114,7 @@ fn check_receipt(text: &str) -> Result<CheckedProof, ProofError> {
         note: proof.note,
         statement,
         details: json!({"proof": "receipt", "entry": entry}),
-        lines,
+        lines: Some(lines),
     })
 }
 
@@ -155,7 +161,7 @@ fn check_totals(text: &str) -> Result<CheckedProof, ProofError> {
         "proof": "totals", "contest": contest.as_str(), "digest": digest, "regions": regions,
         "station": sums_json(&station.to_string(), &row.sums),
     });
-    Ok(CheckedProof { note: proof.note, statement, details, lines })
+    Ok(CheckedProof { note: proof.note, statement, details, lines: Some(lines) })
 }
 
 fn explain(error: &ProofError) -> String {
@@ -268,22 +274,31 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         let cause = cause.replace(char::is_control, " ");
         Failure::unhealthy(text!("{shown}: TIDAK terbukti: {cause}", "{shown}: NOT proven: {cause}"))
     };
-    let (CheckedProof { note, statement, details, mut lines }, signers) =
+    let (CheckedProof { note, statement, details, lines }, signers) =
         checked.and_then(signed).map_err(|error| not_proven(explain(&error)))?;
     let witnesses = cosigners(&witnesses, &note).map_err(not_proven)?;
+    let mut answer = json!({
+        "proven": signers.is_some() && lines.is_some(), "signers": signers, "origin": statement.origin,
+        "size": statement.head.size, "index": statement.index, "time": time(statement.at),
+        "rehearsal": statement.is_rehearsal(), "witnesses": witnesses,
+    });
+    if let (Value::Object(answer), Value::Object(details)) = (&mut answer, details) {
+        answer.extend(details);
+    }
+    let Some(mut lines) = lines else {
+        output.answer(&answer, || {
+            text!("BELUM PASTI: entrinya tidak dapat dibaca", "INCONCLUSIVE: the entry cannot be read")
+        });
+        return Err(Failure::precondition(text!(
+            "[unknown-entry] {shown}: jenis entrinya tidak dikenal; pakai rakit yang lebih baru",
+            "[unknown-entry] {shown}: its entry is of an unknown kind; use a newer rakit"
+        )));
+    };
     lines.extend(
         witnesses
             .iter()
             .map(|name| text!("ditandatangani juga oleh saksi {name}", "cosigned by the witness {name}")),
     );
-    let mut answer = json!({
-        "proven": signers.is_some(), "signers": signers, "origin": statement.origin, "size": statement.head.size,
-        "index": statement.index, "time": time(statement.at), "rehearsal": statement.is_rehearsal(),
-        "witnesses": witnesses,
-    });
-    if let (Value::Object(answer), Value::Object(details)) = (&mut answer, details) {
-        answer.extend(details);
-    }
     output.answer(&answer, || [verdict(&statement, signers.as_deref()), lines].concat().join("\n"));
     if signers.is_none() { Err(keys_required(arguments.strict)) } else { Ok(()) }
 }

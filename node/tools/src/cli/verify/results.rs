@@ -158,6 +158,7 @@ fn record(check: SiteCheck<'_>, replay: &Replay, report: &mut Report) {
     (report.forms, report.compared) = (replay.forms(), json().count());
     (report.html_pages, report.sirekap_files) = (compared.len() - report.compared, collection.sirekap_files);
     (report.depth, report.uncovered) = (collection.depth.map(Level::name), collection.pages.len());
+    report.unknown_entry = replay.unknown_entry();
     report.unsettled = findings.unsettled_failure();
     (report.difference_count, report.differences) = (findings.difference_count, findings.differences);
     (report.faults, report.notices) = (findings.faults, findings.notices);

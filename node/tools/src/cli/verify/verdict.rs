@@ -50,13 +50,16 @@ pub(super) struct Report {
     /// Set if the check must be repeated later.
     #[serde(skip)]
     pub(super) unsettled: Option<Failure>,
+    /// Set if the recount ended at an entry that needs a later release.
+    #[serde(skip)]
+    pub(super) unknown_entry: Option<String>,
 }
 
 impl Report {
     /// The interim message after the check of the nation's pages, printed before the other pages are fetched.
     pub(super) fn first_lines(&self) -> String {
         let (forms, pages) = (self.forms, self.compared + self.html_pages);
-        let is_clean = self.comparison().is_ok() && pages > 0;
+        let is_clean = self.comparison().is_ok() && self.unknown_entry.is_none() && pages > 0;
         let nation = if is_clean {
             text!("{pages} halaman nasional cocok", "{pages} national pages match")
         } else {
@@ -70,9 +73,14 @@ impl Report {
 
     pub(super) fn text(&self) -> String {
         let Self { origin, size, time, forms, keys, .. } = self;
+        let matching = if self.unknown_entry.is_some() {
+            text!("akar dan ubin cocok", "root and tiles match")
+        } else {
+            text!("akar, ubin, dan total bertanda tangan cocok", "root, tiles and signed totals match")
+        };
         let mut lines = vec![text!(
-            "log {origin}: {size} entri sampai {time}; {forms} formulir dihitung ulang; akar, ubin, dan total bertanda tangan cocok",
-            "log {origin}: {size} entries up to {time}; {forms} forms recounted; root, tiles and signed totals match"
+            "log {origin}: {size} entri sampai {time}; {forms} formulir dihitung ulang; {matching}",
+            "log {origin}: {size} entries up to {time}; {forms} forms recounted; {matching}"
         )];
         lines.push(if self.trusted_keys {
             text!("ditandatangani mayoritas kunci dari --keys", "signed by a majority of the keys of --keys")
@@ -185,7 +193,7 @@ impl Report {
                 "{uncovered} pages are newer than the checkpoint and were not checked; try again later"
             )));
         }
-        if self.compared == 0 && self.forms > 0 {
+        if self.compared == 0 && self.forms > 0 && self.unknown_entry.is_none() {
             return Err(Failure::unavailable(text!(
                 "tidak ada halaman hasil di /api/v1/results, jadi tidak ada total yang dibandingkan",
                 "there is no page of results below /api/v1/results, so no total was compared"
@@ -201,8 +209,11 @@ impl Report {
         if !self.trusted_keys {
             return Err(keys_required(is_strict));
         }
+        // A site of another release has failed no check, so `--strict` does not call it a fault.
+        if let Some(text) = &self.unknown_entry {
+            return Err(Failure::precondition(text));
+        }
         if let Some(notice) = self.notices.iter().find(|notice| notice.kind != FindingKind::Stale) {
-            // A site of another release has failed no check, so `--strict` does not call it a fault.
             return Err(inconclusive(notice.line(), is_strict && notice.kind != FindingKind::UnknownLayout));
         }
         if let count @ 1.. = self.sirekap_undecided {
