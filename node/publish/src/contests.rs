@@ -9,6 +9,7 @@ use api_contract::dto::catalog::{BallotChoices, CatalogPage, default_rank};
 use api_contract::dto::regions::RegionPage;
 use node_setup::failure::Failure;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use tally::election::Kind;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
@@ -60,12 +61,9 @@ impl ContestList {
                 .map(|before| Self { metadata: answer.metadata, ..before.clone() })
                 .ok_or_else(invalid);
         };
-        // Releases before 0.3.0 have no elections, and answer 404.
-        let ballots =
-            source.fetch_changed("/api/v1/ballots/0", Media::Json, None, answer.metadata.index).await?;
-        let ballots = ballots.and_then(|answer| answer.body);
+        let ballots: BallotChoices = read_json(source, "/api/v1/ballots/0", answer.metadata.index).await?;
         let members = members(source, answer.metadata.index).await?;
-        let held = in_order(&body, ballots.as_deref(), &members).ok_or_else(invalid)?;
+        let held = in_order(&body, ballots, &members).ok_or_else(invalid)?;
         Ok(Self { metadata: answer.metadata, content: Arc::new(Content::pack(body)), held })
     }
 
@@ -100,16 +98,18 @@ impl ContestList {
     }
 }
 
+async fn read_json<T: DeserializeOwned>(source: &Source, address: &str, floor: u64) -> Result<T, Failure> {
+    let answer = source.fetch_changed(address, Media::Json, None, floor).await?;
+    let parsed = answer.and_then(|answer| serde_json::from_slice(&answer.body?).ok());
+    parsed.ok_or_else(|| contract_violation(&address))
+}
+
 /// The contests that are part of an election.
 async fn members(source: &Source, floor: u64) -> Result<BTreeSet<String>, Failure> {
     let (mut members, mut next) = (BTreeSet::new(), String::new());
     loop {
         let address = format!("/api/v1/catalog/0?limit=1000&min_index={floor}{next}");
-        let body =
-            source.fetch_changed(&address, Media::Json, None, floor).await?.and_then(|answer| answer.body);
-        let Some(body) = body else { return Ok(members) };
-        let page: CatalogPage =
-            serde_json::from_slice(&body).map_err(|error| Failure::failed(format!("{address}: {error}")))?;
+        let page: CatalogPage = read_json(source, &address, floor).await?;
         members
             .extend(page.contests.into_iter().filter(|entry| entry.election.is_some()).map(|entry| entry.id));
         let Some(after) = page.next else { return Ok(members) };
@@ -119,15 +119,14 @@ async fn members(source: &Source, floor: u64) -> Result<BTreeSet<String>, Failur
 
 fn in_order(
     contests: &[u8],
-    ballots: Option<&[u8]>,
+    choices: BallotChoices,
     members: &BTreeSet<String>,
 ) -> Option<Arc<[SiteContest]>> {
     let mut contests = serde_json::from_slice::<Outlines>(contests).ok()?.contests;
     contests.sort_by_key(|contest| {
         RegionCode::parse(&contest.region).map(|region| default_rank(region, &contest.kind))
     });
-    let ballots: Option<BallotChoices> = ballots.map(serde_json::from_slice).transpose().ok()?;
-    let mut ballots = ballots.map(|choices| choices.ballots).unwrap_or_default();
+    let mut ballots = choices.ballots;
     let mut held = Vec::new();
     for Outline { id, kind, region } in contests {
         let position = held.len();

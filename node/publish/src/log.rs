@@ -82,7 +82,7 @@ impl LogCopy<'_> {
         };
         let former = if before.is_some() { former } else { Vec::new() };
         let Some(view) = view.filter(|view| !is_behind(view)) else {
-            // Keep the log files already published: the node has no transparency log, or an older checkpoint.
+            // Keep the log files already published: the node has no checkpoint yet, or an older one.
             for path in &former {
                 draft.hold(path);
             }
@@ -108,7 +108,7 @@ impl LogCopy<'_> {
     }
 
     /// Reads the transparency log's signed checkpoint and its signed vote totals. Waits briefly for them to cover Raft
-    /// log index `index`. Returns `None` if the cluster has no transparency log.
+    /// log index `index`. Returns `None` if the cluster has signed nothing yet.
     async fn covering(&self, index: u64) -> Result<Option<LogView>, Failure> {
         let began = Instant::now();
         let wait = if self.is_last { TOTALS_WAIT } else { CHECKPOINT_WAIT };

@@ -112,8 +112,8 @@ fn required(site: &Site, path: &str, file: Option<Bytes>) -> Result<Bytes, Failu
     let name = site.name();
     file.ok_or_else(|| {
         Failure::unavailable(text!(
-            "{name}: {path} tidak ada; log baru ada mulai tingkat fitur 7, setelah mayoritas menandatanganinya",
-            "{name}: there is no {path}; the log exists from feature level 7 on, once a majority has signed it"
+            "{name}: {path} tidak ada; log baru ada setelah mayoritas menandatanganinya",
+            "{name}: there is no {path}; the log exists once a majority has signed it"
         ))
     })
 }

@@ -15,9 +15,7 @@ fn signatures(note: &str) -> usize {
 
 #[tokio::test]
 async fn majority_signs_while_a_node_is_down_or_has_lost_its_key() {
-    let mut cluster = Cluster::with_register_at(6).await;
-    cluster.public(0, "/log/checkpoint").await.expect_status(404);
-    cluster.raise_level_fully().await;
+    let mut cluster = Cluster::with_register().await;
     let (stations, first) = (stations(), cluster.leader().await);
     let other = (first + 1) % 3;
     let officer = cluster.admin(other).await;

@@ -14,7 +14,7 @@ use http::{Request, Response, StatusCode};
 use http_body_util::BodyExt as _;
 use serde_json::Value;
 use tally::command::{Command, Principal};
-use tally::organiser::{ORGANISER_LEVEL, OrganiserChange};
+use tally::organiser::OrganiserChange;
 use tally::region::RegionCode;
 use tower::ServiceExt as _;
 
@@ -402,7 +402,7 @@ async fn draining_header_is_sent_on_both_fast_path_and_normal_path() {
 async fn not_found_page_follows_the_organiser() {
     let fixture = rendered();
     assert!(fixture.get("/ppwp/98").await.text().contains("<span>Rakit "));
-    for level in 2..=ORGANISER_LEVEL {
+    for level in 2..=tally::LEVEL_FLOOR {
         fixture.country.accept(Principal::System, Command::RaiseLevel { level });
     }
     let change = OrganiserChange { name: Some("KPU <Kota>".to_owned()), ..OrganiserChange::default() };

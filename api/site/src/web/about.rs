@@ -14,8 +14,6 @@ pub(super) struct AboutPage {
     /// The number of voting nodes; 0 if it is unknown.
     voters: usize,
     maps_leaders: bool,
-    /// Whether the cluster has a transparency log.
-    has_proofs: bool,
 }
 
 pub(super) fn page(view: &dyn StateView, conditions: Conditions) -> Result<AboutPage, ReadError> {
@@ -23,6 +21,5 @@ pub(super) fn page(view: &dyn StateView, conditions: Conditions) -> Result<About
         frame: Frame::new("Tentang \u{2013} Rakit".to_owned(), conditions).by(view.organiser()?),
         voters: conditions.voters,
         maps_leaders: view.maps_leaders(),
-        has_proofs: view.ledger()?.level >= tally::log::LOG_LEVEL,
     })
 }

@@ -290,7 +290,6 @@ async fn assets_of_the_home_page_are_served() {
 async fn proof_pages_explain_a_missing_transparency_log() {
     let (country, proof) = (counted(), "/tps/1101011001001/ppwp/periksa");
     assert!(page(&country, "/tps/1101011001001").contains(&format!("href=\"{proof}\"")));
-    assert!(!page(&country, "/tentang").contains("href=\"/periksa\""), "no proofs are promised");
     for path in [proof, "/periksa"] {
         let (status, _, shown) = get(&country, path, "").await;
         assert!(status == StatusCode::OK && shown.contains("belum menerbitkan catatan publik"), "{shown}");

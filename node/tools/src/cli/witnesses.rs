@@ -81,8 +81,8 @@ fn list(target: &Target, output: &Output) -> Result<(), Failure> {
     let site = Site::web(&HttpTransport::new(ca.as_deref())?, &urls, CALL_MAX);
     let listed = block_on(witnesses(&site))?.ok_or_else(|| {
         Failure::precondition(text!(
-            "{WITNESSES} tidak ada; log baru ada mulai tingkat fitur 7 (rakit level raise)",
-            "there is no {WITNESSES}; the log exists from feature level 7 on (rakit level raise)"
+            "{WITNESSES} tidak ada; ulangi setelah mayoritas menandatangani log",
+            "there is no {WITNESSES}; try again once a majority has signed the log"
         ))
     })?;
     let item = |witness: &ListedWitness| {

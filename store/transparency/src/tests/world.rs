@@ -8,7 +8,7 @@ use tally::contest::Contest;
 use tally::election::Catalog;
 use tally::form::Form;
 use tally::ids::{ContestId, NodeId};
-use tally::log::{CheckpointKind, Entry, LOG_LEVEL, LogCommand, NodeSignature, SignedText};
+use tally::log::{CheckpointKind, Entry, LogCommand, NodeSignature, SignedText};
 use tally::outcome::Outcome;
 use tally::query::{RowVisitor, StateQueries};
 use tally::region::StationCode;
@@ -91,15 +91,26 @@ pub(super) fn key(origin: &str, seed: u8) -> SigningKey {
 }
 
 impl World {
-    /// A world at feature level `LOG_LEVEL - 1`, so it has no transparency log yet.
+    /// A world at the last feature level without a transparency log, as old data replays it.
     pub(super) fn new(stations: u64) -> Self {
         let world = sample::World::founded(&Country::with_stations((0..stations).map(station)));
         let catalog = tally::model::catalog(world.model.rows());
         let mut world = Self(world, catalog);
-        for level in 2..LOG_LEVEL {
-            world.ask(Principal::Operator, Command::RaiseLevel { level });
+        loop {
+            let mut next = world.clone();
+            next.raise_to(world.ledger().unwrap().level + 1);
+            if next.clone().ask(Principal::System, Command::Log(LogCommand::Extend)) == Outcome::Done {
+                return world;
+            }
+            world = next;
         }
-        world
+    }
+
+    fn raise_to(&mut self, goal: u32) {
+        for level in self.ledger().unwrap().level + 1..=goal {
+            self.ask(Principal::Operator, Command::RaiseLevel { level });
+        }
+        assert_eq!(self.ledger().unwrap().level, goal);
     }
 
     pub(super) fn ask(&mut self, principal: Principal, command: Command) -> Outcome {
@@ -116,9 +127,9 @@ impl World {
         assert_eq!(self.ask(Principal::System, Command::Log(command)), Outcome::Done);
     }
 
-    /// Raises the feature level to `LOG_LEVEL` and gives nodes 1 to 3 a key each, seeded with the node's number.
+    /// Raises the feature level to the floor, and gives nodes 1 to 3 a key each, seeded with the node's number.
     pub(super) fn raise(&mut self) {
-        self.ask(Principal::Operator, Command::RaiseLevel { level: LOG_LEVEL });
+        self.raise_to(tally::LEVEL_FLOOR);
         self.command(LogCommand::SetSigners([1, 2, 3].map(NodeId).into()));
         for node in 1..=3 {
             self.set_key(node, node);

@@ -10,7 +10,7 @@ use tally::command::{Command, FormStep, Principal, RegionDefinition};
 use tally::contest::Contest;
 use tally::form::Form;
 use tally::ids::ContestId;
-use tally::organiser::{ORGANISER_LEVEL, OrganiserChange};
+use tally::organiser::OrganiserChange;
 use tally::sample::{self, ADMIN};
 use tally::station::Submission;
 
@@ -169,7 +169,7 @@ async fn public_pages_have_no_rule_numbers_or_terms_of_raft() {
 #[tokio::test]
 async fn error_pages_and_api_overview_name_the_organiser() {
     let country = counted();
-    for level in 2..=ORGANISER_LEVEL {
+    for level in 2..=tally::LEVEL_FLOOR {
         country.accept(Principal::System, Command::RaiseLevel { level });
     }
     let change = OrganiserChange { name: Some("KPU <Kota>".to_owned()), ..OrganiserChange::default() };
