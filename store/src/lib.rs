@@ -48,7 +48,7 @@ pub use identity::{ExpectedIdentity, Identity};
 pub use lifecycle::{Pair, check_together, create_on, open_on};
 #[cfg(feature = "rocks")]
 pub use lifecycle::{check_empty, clear, create, hold, open};
-pub use log::{FSYNC_BOUNDS_US, Fatal, Flusher, Log, LogState, LogStatistics, SEGMENTS_LEVEL};
+pub use log::{FSYNC_BOUNDS_US, Fatal, Flusher, Log, LogState, LogStatistics};
 pub use machine::{
     AppliedPosition, BUCKETS, Dirty, HashPoint, IncomingSnapshot, Machine, NewAttachments, PartyTotalsChecks,
     StateSums, Sums, SumsPoint, VerifiedSnapshot, View, bucket_name, differing_parts,

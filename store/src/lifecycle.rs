@@ -13,7 +13,7 @@ use crate::directory::{
 };
 #[cfg(feature = "rocks")]
 use crate::engine::rocks::{RocksDisk, RocksEngine};
-use crate::engine::{Disk, Engine, OpenMode, Purpose, Reader};
+use crate::engine::{Disk, Engine, OpenMode, Reader};
 use crate::error::StoreError;
 use crate::identity::{ExpectedIdentity, Identity};
 use crate::log::{self, Log};
@@ -31,8 +31,8 @@ pub fn create_on<D: Disk>(
     refuse_occupied(disk)?;
     let held = lock(disk)?;
     let state = state_directory(1);
-    log::create(&disk.open(LOG, Purpose::Log, OpenMode::Create)?, disk, identity)?;
-    machine::create(&disk.open(&state, Purpose::State, OpenMode::Create)?, identity)?;
+    log::create(disk, identity, None, options.segment_bytes)?;
+    machine::create(&disk.open(&state, OpenMode::Create)?, identity)?;
     complete(disk, &state, identity)?;
     open_locked(disk, None, options, held)
 }
@@ -65,9 +65,9 @@ fn open_locked<D: Disk>(
     // List the write-ahead log files now, so that error messages can name them. Opening the database turns them into
     // table files.
     let replayed = write_ahead_logs(disk, LOG);
-    let log_engine = disk.open(LOG, Purpose::Log, OpenMode::Open);
+    let log_engine = disk.open(LOG, OpenMode::Open);
     let log_engine = log_engine.map_err(|source| unopenable(disk, "log", LOG, source))?;
-    let state_engine = disk.open(&state, Purpose::State, OpenMode::Open);
+    let state_engine = disk.open(&state, OpenMode::Open);
     let state_engine = state_engine.map_err(|source| unopenable(disk, "state", &state, source))?;
     for (which, directory, engine) in [("log", LOG, &log_engine), ("state", &*state, &state_engine)] {
         if identity_of(disk, which, directory, engine)? != identity {

@@ -53,8 +53,8 @@ impl Default for StateMemory {
 pub struct Options {
     /// Bytes of recent entries kept in memory.
     pub tail_bytes_max: usize,
-    /// Size of a log segment in bytes. With `None`, [`Log::use_segments`](crate::Log::use_segments) does nothing.
-    pub segment_bytes: Option<u32>,
+    /// Size of a log segment in bytes.
+    pub segment_bytes: u32,
     pub memory: StateMemory,
     pub flusher: Flusher,
     /// Called when the disk fails.
@@ -68,7 +68,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             tail_bytes_max: TAIL_BYTES_DEFAULT,
-            segment_bytes: Some(SEGMENT_BYTES_DEFAULT),
+            segment_bytes: SEGMENT_BYTES_DEFAULT,
             memory: StateMemory::default(),
             flusher: Flusher::Thread,
             fatal: Arc::new(|what| {

@@ -134,7 +134,7 @@ impl DiskState {
             _ => 2_048,
         };
         Options {
-            segment_bytes: Some(SEGMENT_BYTES),
+            segment_bytes: SEGMENT_BYTES,
             memory: StateMemory {
                 buffer_bytes_max: rows() * 1024,
                 cached_rows_max: rows(),

@@ -13,7 +13,7 @@ use std::time::Duration;
 use futures_util::future::select;
 use openraft::type_config::TypeConfigExt as _;
 use parking_lot::Mutex;
-use store::{Engine, SEGMENTS_LEVEL};
+use store::Engine;
 use tally::query::StateQueries as _;
 
 use self::retention::Marks;
@@ -81,7 +81,6 @@ impl<E: Engine> Housekeeping<E> {
             if self.node.should_stop() {
                 return;
             }
-            self.begin_segments_when_due().await;
             self.compact_log_when_due(&marks).await;
             self.preload().await;
         }
@@ -126,24 +125,6 @@ impl<E: Engine> Housekeeping<E> {
         tracing::error!(why = self.node.failure(), "this node stops");
         if let Err(error) = self.raft.shutdown().await {
             tracing::warn!(%error, "raft did not stop");
-        }
-    }
-
-    /// Switches the log's storage format to segment files once the feature level allows that format.
-    async fn begin_segments_when_due(&self) {
-        let log = self.node.log().clone();
-        let machine = self.node.machine().clone();
-        if !log.can_begin_segments()
-            || !machine.view().ledger().is_ok_and(|ledger| ledger.level >= SEGMENTS_LEVEL)
-        {
-            return;
-        }
-        let begun =
-            TypeConfig::spawn_blocking(move || machine.flush().and_then(|_| log.use_segments())).await;
-        if let Ok(Err(error)) = begun
-            && self.node.reminders().due((self.node.id(), "segments"))
-        {
-            tracing::warn!(%error, "the log cannot switch to segments; will retry");
         }
     }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use store::MemoryDisk;
 use store::codec::{decode_row, encode_row};
-use store::engine::{Batch, Disk, Engine as _, OpenMode, Purpose, Reader as _};
+use store::engine::{Batch, Disk, Engine as _, OpenMode, Reader as _};
 use tally::aggregate::Aggregate;
 use tally::command::{Command, Principal};
 use tally::contest::Contest;
@@ -25,7 +25,7 @@ const LEDGER: [u8; 1] = [0x10];
 fn tamper(disk: &MemoryDisk) {
     let current = disk.read("CURRENT").unwrap().unwrap();
     let directory = String::from_utf8(current.to_vec()).unwrap();
-    let engine = disk.open(directory.split(' ').next().unwrap(), Purpose::State, OpenMode::Open).unwrap();
+    let engine = disk.open(directory.split(' ').next().unwrap(), OpenMode::Open).unwrap();
     let bytes = engine.get(&LEDGER).unwrap().unwrap();
     let Row::Ledger(mut ledger) = decode_row(&RowKey::Ledger, &bytes).unwrap() else { panic!("a ledger") };
     ledger.name = "Ujj".into();

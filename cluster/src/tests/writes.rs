@@ -58,7 +58,6 @@ async fn at_newest_level() -> World<MemoryDisk> {
     for level in 2..=tally::LEVEL_NEWEST {
         leader.raise_level(level).await.unwrap();
     }
-    until("all use segments", || !world.all().iter().any(|node| node.log().can_begin_segments())).await;
     world
 }
 

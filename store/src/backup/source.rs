@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::{BackupManifest, BackupObject, ObjectKind, founded_ledger};
-use crate::engine::{Disk, Engine, OpenMode, Purpose};
+use crate::engine::{Disk, Engine, OpenMode};
 use crate::error::StoreError;
 use crate::machine::Machine;
 use crate::snapshot::SnapshotHandle;
@@ -18,7 +18,7 @@ impl<E: Engine> Machine<E> {
     /// Offers the current state as a backup. May read all files once: call it from a thread that may block.
     pub fn build_backup(&self) -> Result<BackupSource<E>, StoreError> {
         let snapshot = self.build_snapshot()?;
-        let state = self.disk().open(&snapshot.state_path(), Purpose::State, OpenMode::ReadOnly)?;
+        let state = self.disk().open(&snapshot.state_path(), OpenMode::ReadOnly)?;
         let ledger = founded_ledger(&state)?;
         let found = snapshot.manifest();
         let objects = found.files.iter().map(|file| BackupObject {

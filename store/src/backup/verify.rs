@@ -4,7 +4,7 @@ use tally::row::Ledger;
 
 use super::directory::{object_path, refused};
 use super::{BackupDirectory, BackupManifest, BackupObject, ObjectKind};
-use crate::engine::{Disk, OpenMode, Purpose, Reader};
+use crate::engine::{Disk, OpenMode, Reader};
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::machine::{Sums, describe, read_ledger, sums};
@@ -73,7 +73,7 @@ impl<D: Disk> BackupDirectory<D> {
                 }
             }
         }
-        let rows = scratch.open(STATE, Purpose::State, OpenMode::ReadOnly)?;
+        let rows = scratch.open(STATE, OpenMode::ReadOnly)?;
         let Some(value) = rows.get(&keys::IDENTITY)? else {
             return refused(format!("the rows of {id} have no identity"));
         };

@@ -21,7 +21,7 @@ fn checksum(index: u64, covered: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&index.to_be_bytes()), covered)
 }
 
-pub(crate) fn encode_entry(entry: &LogEntry) -> Vec<u8> {
+pub fn encode_entry(entry: &LogEntry) -> Vec<u8> {
     let mut value = Vec::with_capacity(entry_bytes(entry));
     append_entry(entry, &mut value);
     value

@@ -204,7 +204,8 @@ impl Stored<Bytes> for Vec<u8> {
 
 /// Defines the encoder and decoder of each format.
 macro_rules! frames {
-    ($($encode:ident, $decode:ident: $value:ty as $stored:ty, $format:ident;)*) => {$(
+    ($($(#[$only:meta])? $encode:ident, $decode:ident: $value:ty as $stored:ty, $format:ident;)*) => {$(
+        $(#[$only])?
         pub(crate) fn $encode(value: &$value) -> Vec<u8> {
             seal(Format::$format, &<$stored as Stored<$value>>::of(value))
         }
@@ -217,8 +218,8 @@ macro_rules! frames {
 
 frames! {
     encode_identity, decode_identity: Identity as IdentityV1, MetaV1;
-    encode_log_id, decode_log_id: LogId as LogIdV1, MetaV1;
-    encode_vote, decode_vote: Vote as VoteV1, MetaV1;
+    #[cfg(any(test, fuzzing))] encode_log_id, decode_log_id: LogId as LogIdV1, MetaV1;
+    #[cfg(any(test, fuzzing))] encode_vote, decode_vote: Vote as VoteV1, MetaV1;
     encode_applied, decode_applied: AppliedRecord as AppliedV1, MetaV1;
     encode_mark, decode_mark: Mark as MarkV1, MetaV1;
     encode_positions, decode_positions: LogPositions as LogPositionsV1, MetaV1;

@@ -25,7 +25,8 @@ use tally::row::{Row, RowKey};
 use tally::station::{Event, Station};
 use tally::storage::StorageChoice;
 
-pub(crate) use entry::{decode_entry, encode_entry};
+pub(crate) use entry::decode_entry;
+pub use entry::encode_entry;
 #[cfg(any(test, fuzzing))]
 pub(crate) use frame::framed;
 pub use frame::{CodecError, DECODED_BYTES_MAX};
@@ -33,9 +34,10 @@ pub(crate) use meta::{
     AppliedRecord, LogPositions, Mark, decode_applied, decode_attachment_record, decode_attachment_totals,
     decode_backup, decode_identity, decode_log_batch, decode_log_id, decode_manifest, decode_mark,
     decode_sums, decode_vote, encode_applied, encode_attachment_record, encode_attachment_totals,
-    encode_backup, encode_identity, encode_log_batch, encode_log_id, encode_manifest, encode_mark,
-    encode_sums, encode_vote,
+    encode_backup, encode_identity, encode_log_batch, encode_manifest, encode_mark, encode_sums,
 };
+#[cfg(any(test, fuzzing))]
+pub(crate) use meta::{encode_log_id, encode_vote};
 
 use extended::{
     row_format, seal_contest, seal_extended, seal_ledger, unseal_contest, unseal_extended, unseal_ledger,

@@ -6,11 +6,9 @@ use std::ops::ControlFlow;
 use bytes::Bytes;
 use proptest::prelude::*;
 
-use super::{Batch, Direction, Disk, Engine, KeyRange, OpenMode, Purpose, Reader, SortedRow};
+use super::{Batch, Direction, Disk, Engine, KeyRange, OpenMode, Reader, SortedRow};
 
 type Rows = Vec<(Vec<u8>, Vec<u8>)>;
-
-const DATABASES: [(&str, Purpose); 2] = [("log", Purpose::Log), ("state", Purpose::State)];
 
 fn rows<R: Reader>(reader: &R, lower: &[u8], upper: &[u8], direction: Direction, limit: usize) -> Rows {
     let mut found = Vec::new();
@@ -36,33 +34,31 @@ fn batch(puts: &[(&[u8], &[u8])]) -> Batch {
 
 /// Covers gets, scans in both directions, the order of changes within a batch, and range deletes.
 fn gets_and_scans_return_written_rows<D: Disk>(disk: &D) {
-    for (path, purpose) in DATABASES {
-        let engine = disk.open(path, purpose, OpenMode::Create).unwrap();
-        assert_eq!(engine.get(b"a").unwrap(), None);
-        engine.write(&batch(&[(b"a", b"1"), (b"b", b"2"), (b"c", b"3"), (b"d", b"4")])).unwrap();
-        assert_eq!(engine.get(b"b").unwrap().as_deref(), Some(b"2".as_slice()));
-        let found = |lower: &[u8], upper: &[u8], direction, limit| -> Vec<u8> {
-            rows(&engine, lower, upper, direction, limit).into_iter().map(|(key, _)| key[0]).collect()
-        };
-        assert_eq!(found(b"b", b"d", Direction::Forward, 9), b"bc");
-        assert_eq!(found(b"b", b"d", Direction::Reverse, 9), b"cb");
-        assert_eq!(found(b"a", b"z", Direction::Reverse, 1), b"d");
-        assert_eq!(found(b"d", b"b", Direction::Forward, 9), b"");
-        let mut mixed = batch(&[(b"a", b"x")]);
-        mixed.delete(b"a".as_slice());
-        mixed.delete_range(b"b".as_slice(), b"d".as_slice());
-        mixed.put(b"c".as_slice(), Bytes::from_static(b"new"));
-        mixed.delete_range(b"z".as_slice(), b"a".as_slice());
-        let before = engine.sequence();
-        engine.write(&mixed).unwrap();
-        assert!(engine.sequence() > before);
-        assert_eq!(all(&engine), [(b"c".to_vec(), b"new".to_vec()), (b"d".to_vec(), b"4".to_vec())]);
-    }
+    let engine = disk.open("database", OpenMode::Create).unwrap();
+    assert_eq!(engine.get(b"a").unwrap(), None);
+    engine.write(&batch(&[(b"a", b"1"), (b"b", b"2"), (b"c", b"3"), (b"d", b"4")])).unwrap();
+    assert_eq!(engine.get(b"b").unwrap().as_deref(), Some(b"2".as_slice()));
+    let found = |lower: &[u8], upper: &[u8], direction, limit| -> Vec<u8> {
+        rows(&engine, lower, upper, direction, limit).into_iter().map(|(key, _)| key[0]).collect()
+    };
+    assert_eq!(found(b"b", b"d", Direction::Forward, 9), b"bc");
+    assert_eq!(found(b"b", b"d", Direction::Reverse, 9), b"cb");
+    assert_eq!(found(b"a", b"z", Direction::Reverse, 1), b"d");
+    assert_eq!(found(b"d", b"b", Direction::Forward, 9), b"");
+    let mut mixed = batch(&[(b"a", b"x")]);
+    mixed.delete(b"a".as_slice());
+    mixed.delete_range(b"b".as_slice(), b"d".as_slice());
+    mixed.put(b"c".as_slice(), Bytes::from_static(b"new"));
+    mixed.delete_range(b"z".as_slice(), b"a".as_slice());
+    let before = engine.sequence();
+    engine.write(&mixed).unwrap();
+    assert!(engine.sequence() > before);
+    assert_eq!(all(&engine), [(b"c".to_vec(), b"new".to_vec()), (b"d".to_vec(), b"4".to_vec())]);
 }
 
 /// A snapshot is unchanged by later overwrites and deletes, and stays readable after the engine is dropped.
 fn snapshots_ignore_later_writes<D: Disk>(disk: &D) {
-    let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
+    let engine = disk.open("database", OpenMode::Create).unwrap();
     engine.write(&batch(&[(b"a", b"1"), (b"b", b"2")])).unwrap();
     let first = engine.snapshot();
     let mut change = batch(&[(b"a", b"9"), (b"c", b"3")]);
@@ -82,26 +78,21 @@ fn snapshots_ignore_later_writes<D: Disk>(disk: &D) {
 
 /// Durable writes survive a reopen, and the sequence number does not go back.
 fn durable_rows_survive_reopen<D: Disk>(disk: &D) {
-    for (path, purpose) in DATABASES {
-        let engine = disk.open(path, purpose, OpenMode::Create).unwrap();
-        engine.write(&batch(&[(b"a", b"1")])).unwrap();
-        match purpose {
-            Purpose::Log => engine.sync().unwrap(),
-            Purpose::State => engine.flush().unwrap(),
-        }
-        let sequence = engine.sequence();
-        drop(engine);
-        assert!(disk.open(path, purpose, OpenMode::Create).is_err(), "made once");
-        let engine = disk.open(path, purpose, OpenMode::Open).unwrap();
-        assert_eq!(engine.get(b"a").unwrap().as_deref(), Some(b"1".as_slice()));
-        assert!(engine.sequence() >= sequence);
-        assert!(disk.open("elsewhere", purpose, OpenMode::Open).is_err(), "never made by opening");
-    }
+    let engine = disk.open("database", OpenMode::Create).unwrap();
+    engine.write(&batch(&[(b"a", b"1")])).unwrap();
+    engine.flush().unwrap();
+    let sequence = engine.sequence();
+    drop(engine);
+    assert!(disk.open("database", OpenMode::Create).is_err(), "made once");
+    let engine = disk.open("database", OpenMode::Open).unwrap();
+    assert_eq!(engine.get(b"a").unwrap().as_deref(), Some(b"1".as_slice()));
+    assert!(engine.sequence() >= sequence);
+    assert!(disk.open("elsewhere", OpenMode::Open).is_err(), "never made by opening");
 }
 
 /// Ingested rows replace and delete stored ones, stay out of earlier snapshots, and survive a reopen.
 fn ingested_rows_are_durable<D: Disk>(disk: &D) {
-    let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
+    let engine = disk.open("database", OpenMode::Create).unwrap();
     engine.write(&batch(&[(b"a", b"1"), (b"b", b"2")])).unwrap();
     engine.flush().unwrap();
     let before = engine.snapshot();
@@ -110,14 +101,14 @@ fn ingested_rows_are_durable<D: Disk>(disk: &D) {
     engine.ingest(&mut std::iter::empty()).unwrap();
     assert_eq!(all(&before), [(b"a".to_vec(), b"1".to_vec()), (b"b".to_vec(), b"2".to_vec())]);
     drop((before, engine));
-    let engine = disk.open("database", Purpose::State, OpenMode::Open).unwrap();
+    let engine = disk.open("database", OpenMode::Open).unwrap();
     assert_eq!(all(&engine), [(b"b".to_vec(), b"3".to_vec()), (b"c".to_vec(), b"4".to_vec())]);
 }
 
 /// `scan_ranges` returns the same rows as a separate scan of each range. The test puts short and long runs of deleted
 /// rows before, inside and after the ranges.
 fn ranges_equal_single_scans<D: Disk>(disk: &D) {
-    let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
+    let engine = disk.open("database", OpenMode::Create).unwrap();
     let keys: Vec<[u8; 2]> = (0..2_000_u16).map(u16::to_be_bytes).collect();
     engine.ingest(&mut keys.iter().map(|key| (&key[..], Some(&key[..])))).unwrap();
     let deleted = [0..90, 100..400, 401..700, 750..760, 1_200..2_000].into_iter().flatten();
@@ -137,12 +128,12 @@ fn ranges_equal_single_scans<D: Disk>(disk: &D) {
 
 /// A checkpoint holds all earlier writes, flushed or not, and no later ones.
 fn checkpoint_holds_exactly_the_earlier_writes<D: Disk>(disk: &D) {
-    let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
+    let engine = disk.open("database", OpenMode::Create).unwrap();
     engine.write(&batch(&[(b"a", b"1")])).unwrap();
     disk.make_directory("copies").unwrap();
     disk.checkpoint(&engine, "copies/one").unwrap();
     engine.write(&batch(&[(b"a", b"2"), (b"b", b"3")])).unwrap();
-    let copy = disk.open("copies/one", Purpose::State, OpenMode::ReadOnly).unwrap();
+    let copy = disk.open("copies/one", OpenMode::ReadOnly).unwrap();
     assert_eq!(all(&copy), [(b"a".to_vec(), b"1".to_vec())]);
 }
 
@@ -191,7 +182,7 @@ fn step() -> impl Strategy<Value = Step> {
 
 /// After any sequence of changes, the database and each snapshot read like an ordered map.
 fn random_history_matches_ordered_map<D: Disk>(disk: &D, steps: &[Step]) {
-    let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
+    let engine = disk.open("database", OpenMode::Create).unwrap();
     let mut model: BTreeMap<Vec<u8>, Vec<u8>> = BTreeMap::new();
     let mut snapshots = Vec::new();
     for step in steps {
@@ -267,9 +258,9 @@ proptest! {
 #[test]
 fn memory_disk_crash_loses_unsynced_writes() {
     let disk = super::memory_disk::MemoryDisk::new();
-    let engine = disk.open("database", Purpose::Log, OpenMode::Create).unwrap();
+    let engine = disk.open("database", OpenMode::Create).unwrap();
     engine.write(&batch(&[(b"a", b"1")])).unwrap();
-    engine.sync().unwrap();
+    engine.flush().unwrap();
     let mut lost = batch(&[(b"b", b"2")]);
     lost.delete(b"a".as_slice());
     engine.write(&lost).unwrap();
@@ -286,14 +277,14 @@ fn ingest_preserves_live_table_despite_leftover_hard_link() {
     let disk = super::rocks::RocksDisk::new(directory.path());
     let folder = directory.path().join("state");
     let ingest = |mode, key: &[u8]| {
-        let engine = disk.open("state", Purpose::State, mode).unwrap();
+        let engine = disk.open("state", mode).unwrap();
         engine.ingest(&mut std::iter::once((key, Some(key)))).unwrap();
     };
     ingest(OpenMode::Create, b"a");
     let table = disk.list("state").unwrap().into_iter().find(|name| name.contains(".sst")).unwrap();
     std::fs::hard_link(folder.join(table), folder.join(super::rocks::INCOMING)).unwrap();
     ingest(OpenMode::Open, b"b");
-    let engine = disk.open("state", Purpose::State, OpenMode::Open).unwrap();
+    let engine = disk.open("state", OpenMode::Open).unwrap();
     assert_eq!(all(&engine), [(b"a".to_vec(), b"a".to_vec()), (b"b".to_vec(), b"b".to_vec())]);
 }
 
@@ -311,7 +302,7 @@ fn flush_waits_while_compaction_is_behind() {
     }
     let directory = tempfile::tempdir().unwrap();
     let disk = super::rocks::RocksDisk::new(directory.path());
-    let engine = disk.open("state", Purpose::State, OpenMode::Create).unwrap();
+    let engine = disk.open("state", OpenMode::Create).unwrap();
     let flush = |value: u8| engine.ingest(&mut [(&b"key"[..], Some(&[value][..]))].into_iter()).unwrap();
     // Stop compaction.
     let mut threads = rocksdb::Env::new().unwrap();

@@ -8,7 +8,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 
-use crate::engine::{Engine, EngineError, Purpose};
+use crate::engine::{Engine, EngineError};
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum OpenMode {
@@ -110,7 +110,7 @@ pub trait Disk: Clone + Send + Sync + 'static {
         None
     }
 
-    fn open(&self, path: &str, purpose: Purpose, mode: OpenMode) -> Result<Self::Engine, EngineError>;
+    fn open(&self, path: &str, mode: OpenMode) -> Result<Self::Engine, EngineError>;
     /// Copies a running state database into a new directory. The copy is durable on return and opens like any other.
     fn checkpoint(&self, engine: &Self::Engine, path: &str) -> Result<(), EngineError>;
 }

@@ -131,7 +131,7 @@ pub(super) struct Database {
     durable: Durable,
     /// Written, but not durable yet.
     pub(super) pending: Vec<Batch>,
-    /// Set by tests: the next `sync` or `flush` fails.
+    /// Set by tests: the next `flush` fails.
     fail_next: bool,
     /// Set by tests to make `flush` block on this condition variable. `set_hangs` ends the wait by clearing the field
     /// and notifying the variable.
@@ -140,12 +140,9 @@ pub(super) struct Database {
 }
 
 impl Database {
-    pub(super) fn make_durable(&mut self, operation: &'static str) -> Result<(), EngineError> {
+    pub(super) fn make_durable(&mut self) -> Result<(), EngineError> {
         if std::mem::take(&mut self.fail_next) {
-            return Err(EngineError { operation, message: "injected".to_owned() });
-        }
-        if self.faults.lies() {
-            return Ok(());
+            return Err(EngineError { operation: "flush", message: "injected".to_owned() });
         }
         let torn = self.pending.pop_if(|batch| self.faults.torn(batch).is_some());
         for batch in std::mem::replace(&mut self.pending, torn.into_iter().collect()) {

@@ -15,7 +15,7 @@ use crate::engine::disk::Space;
 use crate::engine::memory::MemoryEngine;
 use crate::engine::memory_faults::InjectedFault;
 use crate::engine::memory_file::File;
-use crate::engine::{Direction, Disk, EngineError, OpenMode, Purpose, Reader};
+use crate::engine::{Direction, Disk, EngineError, OpenMode, Reader};
 
 /// The only file of an in-memory checkpoint. It has the same suffix as shared table files.
 const ROWS_FILE: &str = "rows.sst";
@@ -26,8 +26,6 @@ struct Contents {
     databases: BTreeMap<String, MemoryEngine>,
     /// Injected faults, by prefix of the database name.
     faults: Vec<(String, InjectedFault)>,
-    /// Files whose syncs report success and do nothing.
-    lying: Vec<String>,
     /// The next sync of a file with this prefix fails.
     failing: Option<String>,
     failed_flush: Option<String>,
@@ -125,8 +123,7 @@ impl MemoryDisk {
     pub fn copy_with(&self, survivors: &mut dyn FnMut(&str, usize) -> usize) -> Self {
         let contents = self.contents.lock();
         let faults = contents.faults.clone();
-        let lying = contents.lying.clone();
-        let mut copy = Contents { faults, lying, ..Contents::default() };
+        let mut copy = Contents { faults, ..Contents::default() };
         for (path, file) in &contents.files {
             let kept = if file.durable.as_ref() == Some(&file.content) {
                 file.content.len()
@@ -151,11 +148,6 @@ impl MemoryDisk {
         contents.faults.push((begin.to_owned(), fault.clone()));
         let matching = contents.databases.iter().filter(|(path, _)| path.starts_with(begin));
         matching.for_each(|(_, engine)| engine.inject(fault.clone()));
-    }
-
-    /// Injects a fault into a file: every sync after the first reports success and does nothing.
-    pub fn inject_lying_sync(&self, path: &str) {
-        self.contents.lock().lying.push(path.to_owned());
     }
 
     /// Fails the next sync of any file whose name starts with `begin`.
@@ -264,11 +256,7 @@ impl Disk for MemoryDisk {
             contents.files.entry(path.to_owned()).and_modify(|file| file.dirty.clear());
             return Err(io::Error::other("injected"));
         }
-        let lies = contents.lying.iter().any(|lying| lying == path);
-        let file = contents.files.get_mut(path).ok_or_else(|| missing(path))?;
-        if !lies || file.durable.is_none() {
-            file.flush();
-        }
+        contents.files.get_mut(path).ok_or_else(|| missing(path))?.flush();
         Ok(())
     }
 
@@ -315,7 +303,7 @@ impl Disk for MemoryDisk {
         Ok(())
     }
 
-    fn open(&self, path: &str, _purpose: Purpose, mode: OpenMode) -> Result<MemoryEngine, EngineError> {
+    fn open(&self, path: &str, mode: OpenMode) -> Result<MemoryEngine, EngineError> {
         let mut contents = self.contents.lock();
         let found = contents.databases.get(path).cloned();
         if mode == OpenMode::Create {

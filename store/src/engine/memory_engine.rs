@@ -22,16 +22,12 @@ impl Engine for MemoryEngine {
         Ok(())
     }
 
-    fn sync(&self) -> Result<(), EngineError> {
-        self.database.lock().make_durable("sync")
-    }
-
     fn flush(&self) -> Result<(), EngineError> {
         let mut database = self.database.lock();
         while let Some(hanging) = database.hanging.clone() {
             hanging.wait(&mut database);
         }
-        database.make_durable("flush")
+        database.make_durable()
     }
 
     fn ingest(&self, rows: &mut dyn Iterator<Item = SortedRow<'_>>) -> Result<(), EngineError> {

@@ -7,8 +7,6 @@ use crate::engine::{Batch, Change};
 /// A fault injected into a database. The byte strings are key prefixes.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum InjectedFault {
-    /// After this many real syncs, further ones report success and do nothing.
-    LyingFlush(u64),
     /// Every n-th lookup of a key with this prefix finds nothing.
     Hides(Vec<u8>, u64),
     /// Every n-th write of a key with this prefix is dropped.
@@ -34,14 +32,6 @@ impl InjectedFaults {
         if !self.0.iter().any(|(present, _)| *present == fault) {
             self.0.push((fault, 0));
         }
-    }
-
-    pub(super) fn lies(&mut self) -> bool {
-        self.0.iter_mut().any(|(fault, count)| {
-            let InjectedFault::LyingFlush(honest) = fault else { return false };
-            *count += 1;
-            *count > *honest
-        })
     }
 
     pub(super) fn hides(&mut self, key: &[u8]) -> bool {
@@ -89,7 +79,7 @@ impl InjectedFaults {
 mod tests {
     use super::*;
     use crate::engine::memory_disk::MemoryDisk;
-    use crate::engine::{Disk, Engine, OpenMode, Purpose, Reader};
+    use crate::engine::{Disk, Engine, OpenMode, Reader};
 
     fn put(key: &[u8]) -> Batch {
         let mut batch = Batch::new();
@@ -100,9 +90,9 @@ mod tests {
     fn disk_with(fault: Option<InjectedFault>) -> (MemoryDisk, crate::engine::memory::MemoryEngine) {
         let disk = MemoryDisk::new();
         if let Some(fault) = fault {
-            disk.inject_fault("log", &fault);
+            disk.inject_fault("state", &fault);
         }
-        let engine = disk.open("log", Purpose::Log, OpenMode::Create).unwrap();
+        let engine = disk.open("state", OpenMode::Create).unwrap();
         (disk, engine)
     }
 
@@ -110,26 +100,19 @@ mod tests {
     fn crash_keeps_a_prefix_of_unsynced_writes() {
         let (disk, engine) = disk_with(None);
         engine.write(&put(b"a")).unwrap();
-        engine.sync().unwrap();
+        engine.flush().unwrap();
         for key in [b"b", b"c"] {
             engine.write(&put(key)).unwrap();
         }
-        let left = disk.copy_with(&mut |_, count| count - 1).database("log").unwrap();
+        let left = disk.copy_with(&mut |_, count| count - 1).database("state").unwrap();
         assert_eq!(left.get(b"b").unwrap().as_deref(), Some(&b"b"[..]));
         assert_eq!(left.get(b"c").unwrap(), None);
         assert_eq!(left.sequence() + 1, engine.sequence());
-        assert_eq!(disk.copy().database("log").unwrap().get(b"b").unwrap(), None);
+        assert_eq!(disk.copy().database("state").unwrap().get(b"b").unwrap(), None);
     }
 
     #[test]
     fn injected_faults_lose_or_hide_writes() {
-        let (disk, engine) = disk_with(Some(InjectedFault::LyingFlush(1)));
-        for key in [b"a", b"b"] {
-            engine.write(&put(key)).unwrap();
-            engine.sync().unwrap();
-        }
-        let left = disk.copy().database("log").unwrap();
-        assert!(left.get(b"a").unwrap().is_some() && left.get(b"b").unwrap().is_none());
         let (_disk, engine) = disk_with(Some(InjectedFault::Drops(b"a".to_vec(), 2)));
         for key in [b"a1", b"a2", b"b1"] {
             engine.write(&put(key)).unwrap();
@@ -143,7 +126,7 @@ mod tests {
         for key in [b"a1", b"b1"] {
             engine.write(&put(key)).unwrap();
         }
-        let left = disk.copy().database("log").unwrap();
+        let left = disk.copy().database("state").unwrap();
         assert!(left.get(b"a1").unwrap().is_none() && left.get(b"b1").unwrap().is_some());
     }
 }

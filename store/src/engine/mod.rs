@@ -1,7 +1,7 @@
 //! The database interface of the store: an ordered map of bytes, written in batches.
 //!
-//! Invariant: a batch is atomic, also across a crash. Writes before a successful [`Engine::sync`] or [`Engine::flush`]
-//! survive any crash. Both engines pass the tests in `contract`.
+//! Invariant: a batch is atomic, also across a crash. There is no write-ahead log: only writes before a successful
+//! [`Engine::flush`] survive a crash. Both engines pass the tests in `contract`.
 
 #[cfg(test)]
 mod contract;
@@ -34,15 +34,6 @@ pub use disk::{Disk, OpenMode};
 pub struct EngineError {
     pub operation: &'static str,
     pub message: String,
-}
-
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Purpose {
-    /// The Raft log, vote and log positions. Every write goes to a write-ahead log that [`Engine::sync`] makes durable.
-    Log,
-    /// The state database. It has no write-ahead log, so a crash loses all writes since the last [`Engine::ingest`] or
-    /// [`Engine::flush`].
-    State,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -145,11 +136,8 @@ pub trait Engine: Reader + Clone + Send + Sync + 'static {
     /// A reader that never changes, whatever is written after it was taken.
     type Snapshot: Reader + Send + Sync + 'static;
 
-    /// Writes a batch. It is readable on return, but survives a crash only after `sync` or `flush`.
+    /// Writes a batch. It is readable on return, but survives a crash only after `flush`.
     fn write(&self, batch: &Batch) -> Result<(), EngineError>;
-
-    /// Makes all earlier writes durable.
-    fn sync(&self) -> Result<(), EngineError>;
 
     /// Moves all earlier writes to table files, durably.
     fn flush(&self) -> Result<(), EngineError>;

@@ -1,6 +1,4 @@
 //! The `RocksDB` engine. Only this file, `rocks_read` and `rocks_options` use the library.
-//!
-//! Invariant: the log database is written with a write-ahead log, the state database never is.
 
 use std::any::Any;
 use std::fs::File;
@@ -21,7 +19,7 @@ use crate::engine::rocks_options::{self, Shared};
 pub use crate::engine::rocks_read::RocksSnapshot;
 use crate::engine::rocks_read::{Damage, bounds, failed, walk};
 use crate::engine::{
-    Batch, Change, Direction, Disk, Engine, EngineError, OpenMode, Purpose, Reader, SortedRow, Visit,
+    Batch, Change, Direction, Disk, Engine, EngineError, OpenMode, Reader, SortedRow, Visit,
 };
 
 /// Name of the table file being written for [`Engine::ingest`], in the database's directory. RocksDB ignores a file
@@ -38,7 +36,6 @@ const COMPACTION_ROUNDS_MAX: u32 = 6_000;
 pub struct RocksEngine {
     database: Arc<DB>,
     options: Arc<Options>,
-    purpose: Purpose,
     damage: Damage,
 }
 
@@ -104,15 +101,8 @@ impl Engine for RocksEngine {
             }
         }
         let mut options = WriteOptions::default();
-        options.disable_wal(self.purpose == Purpose::State);
+        options.disable_wal(true);
         self.database.write_opt(&rows, &options).map_err(failed("write"))
-    }
-
-    fn sync(&self) -> Result<(), EngineError> {
-        match self.purpose {
-            Purpose::Log => self.database.flush_wal(true).map_err(failed("sync")),
-            Purpose::State => self.flush(),
-        }
     }
 
     fn flush(&self) -> Result<(), EngineError> {
@@ -269,12 +259,8 @@ impl Disk for RocksDisk {
         self.files.failed_flush()
     }
 
-    fn open(&self, path: &str, purpose: Purpose, mode: OpenMode) -> Result<RocksEngine, EngineError> {
-        let create = mode == OpenMode::Create;
-        let options = match purpose {
-            Purpose::Log => rocks_options::log(&self.shared, create),
-            Purpose::State => rocks_options::state(&self.shared, create),
-        };
+    fn open(&self, path: &str, mode: OpenMode) -> Result<RocksEngine, EngineError> {
+        let options = rocks_options::database(&self.shared, mode == OpenMode::Create);
         let opened = match mode {
             OpenMode::ReadOnly => DB::open_for_read_only(&options, self.path(path), false),
             OpenMode::Create | OpenMode::Open => DB::open(&options, self.path(path)),
@@ -282,7 +268,7 @@ impl Disk for RocksDisk {
         let database = Arc::new(opened.map_err(failed("open"))?);
         // A read-only database is not the node's live state, so its read errors must not stop the node.
         let damage = if mode == OpenMode::ReadOnly { Damage::default() } else { self.damage.clone() };
-        Ok(RocksEngine { database, options: Arc::new(options), purpose, damage })
+        Ok(RocksEngine { database, options: Arc::new(options), damage })
     }
 
     fn checkpoint(&self, engine: &RocksEngine, path: &str) -> Result<(), EngineError> {

@@ -5,11 +5,8 @@ use rocksdb::{
     EnvOptions, LogLevel, Options,
 };
 
-/// Block cache of both databases, in bytes. The state machine has its own row caches in addition.
+/// Block cache, in bytes. The state machine has its own row caches in addition.
 const CACHE_BYTES: usize = 72 * 1024 * 1024;
-const LOG_BUFFER_BYTES: usize = 16 * 1024 * 1024;
-/// Maximum number of write buffers of the log: enough for 30 s of writes without a stall while the disk hangs.
-const LOG_BUFFERS: i32 = 8;
 /// While a table file is written, it is synced in steps of this many bytes.
 const UNSYNCED_TABLE_BYTES: u64 = 1024 * 1024;
 /// A flush waits for compaction when level 0 of the state database has this many sorted runs.
@@ -52,7 +49,7 @@ fn table(shared: &Shared) -> BlockBasedOptions {
     table
 }
 
-fn common(create: bool) -> Options {
+pub(super) fn database(shared: &Shared, create: bool) -> Options {
     let mut options = Options::default();
     options.create_if_missing(create);
     options.set_error_if_exists(create);
@@ -63,51 +60,13 @@ fn common(create: bool) -> Options {
     options.set_keep_log_file_num(2);
     // Disable the library's statistics dumps: they are never read, and they cost a wake-up every ten minutes.
     options.set_stats_dump_period_sec(0);
-    // Use only one flush thread and one compaction thread: the whole node, including RocksDB, must run on two cores.
-    options.set_max_background_jobs(2);
     // Sync tables incrementally. On a slow disk, syncing a whole table at once can delay the log's flush until the
     // watchdog ends the node. The same would then happen after every restart.
     options.set_bytes_per_sync(UNSYNCED_TABLE_BYTES);
     options.set_strict_bytes_per_sync(true);
-    options
-}
-
-/// The options with which a flush writes its table file. As in [`common`], the file is synced incrementally.
-pub(super) fn table_file() -> EnvOptions {
-    let mut options = EnvOptions::default();
-    options.set_bytes_per_sync(UNSYNCED_TABLE_BYTES);
-    options.set_strict_bytes_per_sync(true);
-    options
-}
-
-pub(super) fn log(shared: &Shared, create: bool) -> Options {
-    let mut options = common(create);
-    options.set_block_based_table_factory(&table(shared));
-    // Group commit: `write` only fills a buffer, without a system call, and the sync thread calls `flush_wal(true)`.
-    options.set_manual_wal_flush(true);
-    // The default mode, `PointInTime`, silently drops acknowledged entries after a damaged one. The mode set here
-    // refuses to open the database instead. It accepts a torn tail, which is then checked against the `SYNCED` mark.
+    // Only a database `log/` of an earlier release has a write-ahead log. The default mode, `PointInTime`, would silently
+    // drop acknowledged entries after a damaged one. This one accepts only a torn tail, which `SYNCED` then checks.
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
-    // Write the recovered entries to table files when the database opens. Then no entry depends on a write-ahead log
-    // whose flush may have failed.
-    options.set_avoid_flush_during_recovery(false);
-    // The WAL recovery mode set above requires that WAL files are not recycled.
-    options.set_recycle_log_file_num(0);
-    options.set_wal_bytes_per_sync(0);
-    // Writes to the log must never stall, however many files or bytes await compaction.
-    options.set_write_buffer_size(LOG_BUFFER_BYTES);
-    options.set_max_write_buffer_number(LOG_BUFFERS);
-    options.set_level_zero_slowdown_writes_trigger(i32::MAX);
-    options.set_level_zero_stop_writes_trigger(i32::MAX);
-    options.set_soft_pending_compaction_bytes_limit(0);
-    options.set_hard_pending_compaction_bytes_limit(0);
-    // Entries are mostly read from memory and live for minutes: compressing them costs more than it saves.
-    options.set_compression_type(DBCompressionType::None);
-    options
-}
-
-pub(super) fn state(shared: &Shared, create: bool) -> Options {
-    let mut options = common(create);
     options.set_block_based_table_factory(&table(shared));
     // A restore writes without a write-ahead log, so its flush must be atomic.
     options.set_atomic_flush(true);
@@ -115,16 +74,24 @@ pub(super) fn state(shared: &Shared, create: bool) -> Options {
     options.set_avoid_flush_during_shutdown(true);
     // Use universal compaction. Idempotency keys are random, so each flushed file overlaps all others, and leveled
     // compaction would rewrite its base level after every few small files. Universal compaction takes only three fifths
-    // as long. Older releases can still open the database.
+    // as long.
     options.set_compaction_style(DBCompactionStyle::Universal);
     // Compact at 12 sorted runs. The number is low because a scan seeks in every run. Raising it to 20 would save only
     // a tenth of the compaction time.
     options.set_level_zero_file_num_compaction_trigger(12);
-    // Allow a second compaction thread. It starts only when sorted runs pile up during a long compaction.
+    // One thread flushes and one compacts. A third starts only when sorted runs pile up during a long compaction.
     options.set_max_background_jobs(3);
     options.set_level_zero_slowdown_writes_trigger(RUNS_MAX.into());
     options.set_level_zero_stop_writes_trigger(80);
     // LZ4 costs a thirtieth of the apply time, and halves the size of the state.
     options.set_compression_type(DBCompressionType::Lz4);
+    options
+}
+
+/// The options with which a flush writes its table file. As in [`database`], the file is synced incrementally.
+pub(super) fn table_file() -> EnvOptions {
+    let mut options = EnvOptions::default();
+    options.set_bytes_per_sync(UNSYNCED_TABLE_BYTES);
+    options.set_strict_bytes_per_sync(true);
     options
 }

@@ -15,7 +15,7 @@ use report::Findings;
 use crate::directory::{self, LOG};
 #[cfg(feature = "rocks")]
 use crate::engine::rocks::RocksDisk;
-use crate::engine::{Disk, Engine, OpenMode, Purpose, Reader};
+use crate::engine::{Disk, Engine, OpenMode, Reader};
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::log::StoredLog;
@@ -29,8 +29,8 @@ pub fn fsck_on<D: Disk>(disk: &D) -> Result<Report, StoreError> {
     directory::evict(disk)?;
     let mut report = Report::default();
     let identity = identity(disk, &mut report);
-    let log = open(disk, LOG, Purpose::Log);
-    let state = state_directory(disk).and_then(|directory| open(disk, &directory, Purpose::State));
+    let log = open(disk, LOG);
+    let state = state_directory(disk).and_then(|directory| open(disk, &directory));
     same_identity(identity, &log, &state, &mut report);
     let log = log.and_then(|database| stored_log(disk, database));
     let last = match &log {
@@ -54,13 +54,13 @@ pub fn fsck(directory: &std::path::Path) -> Result<Report, StoreError> {
     fsck_on(&RocksDisk::new(directory))
 }
 
-fn open<D: Disk>(disk: &D, directory: &str, purpose: Purpose) -> Result<D::Engine, String> {
+fn open<D: Disk>(disk: &D, directory: &str) -> Result<D::Engine, String> {
     match disk.exists(directory) {
         Ok(true) => {}
         Ok(false) => return Err(format!("{directory} is missing")),
         Err(error) => return Err(format!("{directory}: {error}")),
     }
-    let opened = disk.open(directory, purpose, OpenMode::ReadOnly);
+    let opened = disk.open(directory, OpenMode::ReadOnly);
     opened.map_err(|error| format!("{directory} cannot be opened: {error}"))
 }
 

@@ -7,17 +7,14 @@
 use std::io;
 
 use crate::clock::monotonic_us;
-use crate::codec::group::SEQUENCE_BEFORE_FIRST;
 use crate::codec::{self, CodecError, Mark};
 use crate::engine::Disk;
 
 pub(crate) const MARK_FILE: &str = "SYNCED";
 /// Bytes of a slot. Slots share no disk sector, so a torn write of one cannot damage the other.
 const SLOT_BYTES: u64 = 4096;
-/// Offset of the `Mark` within a slot once the log uses segments. Offset 0 then holds an empty mark for release 0.1.0,
-/// which cannot read segments. That release compares the mark at offset 0 with the log before it checks the feature
-/// level. With the real mark at offset 0, the release would report lost data instead of an unsupported feature level.
-const SEGMENTS_MARK_OFFSET: usize = 256;
+/// Offset of the `Mark` within a slot. The mark of a log that has no segments yet is at offset 0.
+const MARK_OFFSET: usize = 256;
 /// Shortest time between two flushes of the file, in microseconds.
 const FLUSH_INTERVAL_US: u64 = 1_000_000;
 
@@ -38,16 +35,9 @@ fn frame_in(bytes: &[u8]) -> Option<Result<&[u8], CodecError>> {
     (length > 0).then(|| rest.get(..length).ok_or(CodecError::Short))
 }
 
-fn push_mark(slot: &mut Vec<u8>, mark: &Mark) -> io::Result<()> {
-    let frame = codec::encode_mark(mark);
-    slot.extend(u16::try_from(frame.len()).map_err(io::Error::other)?.to_be_bytes());
-    slot.extend(frame);
-    Ok(())
-}
-
 fn read_slot<D: Disk>(disk: &D, slot: u64) -> io::Result<Option<Mark>> {
     let bytes = disk.read_at(MARK_FILE, slot * SLOT_BYTES, 4096)?;
-    let frame = [SEGMENTS_MARK_OFFSET, 0].into_iter().find_map(|offset| frame_in(bytes.get(offset..)?));
+    let frame = [MARK_OFFSET, 0].into_iter().find_map(|offset| frame_in(bytes.get(offset..)?));
     let mark = frame.unwrap_or(Err(CodecError::Short)).and_then(codec::decode_mark);
     if let Err(error) = &mark
         && bytes.iter().any(|byte| *byte != 0)
@@ -81,12 +71,9 @@ impl MarkFile {
     /// Writes `mark` to the `SYNCED` file. Flushes the file if a flush is due or if `now` is true.
     pub(crate) fn record<D: Disk>(&mut self, disk: &D, mark: Mark, now: bool) -> io::Result<()> {
         self.generation = self.generation.saturating_add(1);
-        let mut bytes = Vec::new();
-        if mark.sequence > SEQUENCE_BEFORE_FIRST {
-            push_mark(&mut bytes, &Mark::default())?;
-            bytes.resize(SEGMENTS_MARK_OFFSET, 0);
-        }
-        push_mark(&mut bytes, &Mark { generation: self.generation, ..mark })?;
+        let frame = codec::encode_mark(&Mark { generation: self.generation, ..mark });
+        let length = u16::try_from(frame.len()).map_err(io::Error::other)?;
+        let bytes = [&[0; MARK_OFFSET][..], &length.to_be_bytes(), &frame].concat();
         disk.write_at(MARK_FILE, self.slot * SLOT_BYTES, &bytes)?;
         let time = (self.now_us)();
         if now || self.flushed_us == 0 || time.saturating_sub(self.flushed_us) >= FLUSH_INTERVAL_US {
@@ -104,15 +91,11 @@ mod tests {
     use crate::MemoryDisk;
 
     #[test]
-    fn sync_mark_of_segmented_log_survives_old_format_write() {
+    fn sync_mark_matches_golden_bytes() {
         let disk = MemoryDisk::new();
-        let sequence = SEQUENCE_BEFORE_FIRST + 1;
+        let sequence = codec::group::SEQUENCE_BEFORE_FIRST + 1;
         MarkFile::create(&disk, Mark { sequence, ..Mark::default() }).unwrap();
-        let slot = disk.read(MARK_FILE).unwrap().unwrap();
-        let (empty, segments) = slot.split_at(256);
-        assert_eq!(tally::ids::hex(empty), format!("{:0<512}", "0009414a32733700000000"));
-        assert_eq!(tally::ids::hex(segments), "001141b8a50f0f01fd01000000000001000000");
-        MarkFile::create(&disk, Mark { sequence: 7, ..Mark::default() }).unwrap();
-        assert_eq!(MarkFile::open(&disk).unwrap().1.unwrap().sequence, sequence);
+        let slot = tally::ids::hex(&disk.read(MARK_FILE).unwrap().unwrap());
+        assert_eq!(slot, "00".repeat(256) + "001141b8a50f0f01fd01000000000001000000");
     }
 }

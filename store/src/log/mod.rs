@@ -4,6 +4,7 @@
 //! order. The log has no gaps: it starts after `purged` and ends at `last`. The in-memory tail holds every entry that
 //! cannot be read from disk yet. One call truncates both the tail and the stored entries.
 
+mod database;
 mod durations;
 mod mark;
 mod open;
@@ -19,27 +20,22 @@ mod worker;
 
 use std::sync::Arc;
 
-use crate::codec;
-use crate::engine::{Batch, Disk, Engine};
+use crate::engine::{Disk, Engine};
 use crate::entry::{FlushCallback, LogEntry, LogId, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
-use crate::keys;
 
 pub use crate::options::{Fatal, Flusher};
 pub use durations::FSYNC_BOUNDS_US;
 use durations::FSYNC_BUCKETS;
 pub(crate) use mark::MarkFile;
-pub(crate) use open::{create, create_at, inspect, open};
+pub(crate) use open::{create, inspect, open};
 use parking_lot::Mutex;
 use segments::{Appender, SegmentWriter, Spares};
 pub(crate) use stored::StoredLog;
 use tail::Tail;
 use upkeep::Upkeep;
 use worker::Worker;
-
-/// From this feature level on, the log is written to segments. Earlier releases cannot read them.
-pub const SEGMENTS_LEVEL: u32 = 6;
 
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct LogState {
@@ -60,27 +56,22 @@ pub struct LogStatistics {
     pub oldest_unsynced_ms: u64,
 }
 
-/// The log's positions and its newest entries, under one lock. The lock is held only for in-memory work and buffered
-/// writes.
+/// The log's positions and its newest entries, under one lock. The lock is held only for in-memory work.
 struct Ends {
     state: LogState,
     vote: Option<Vote>,
     committed: Option<LogId>,
-    /// Whether the current value of `committed` has been written to the database.
-    committed_saved: bool,
     /// The number of truncations, so that a read can detect a concurrent one.
     truncations: u64,
     tail: Tail,
-    /// Appends to the segment files. `None` while the log still stores new entries in its database instead.
-    segments: Option<Appender>,
+    segments: Appender,
 }
 
 struct Shared<E: Engine> {
-    engine: E,
     disk: E::Disk,
     identity: Identity,
     ends: Mutex<Ends>,
-    segment_bytes: Option<u32>,
+    segment_bytes: u32,
     writer: Mutex<SegmentWriter>,
     spares: Spares,
     upkeep: Mutex<Upkeep>,
@@ -120,25 +111,6 @@ impl<E: Engine> Log<E> {
         Ok(self.shared.ends.lock().committed)
     }
 
-    /// Whether [`Self::use_segments`] would change anything.
-    pub fn can_begin_segments(&self) -> bool {
-        self.shared.segment_bytes.is_some() && self.shared.ends.lock().segments.is_none()
-    }
-
-    /// Switches all further writes to segments, permanently. Call it once the state is durable at [`SEGMENTS_LEVEL`],
-    /// so that earlier releases refuse the directory. Blocks while the first segment is prefilled.
-    pub fn use_segments(&self) -> Result<(), StoreError> {
-        let Shared { disk, identity, spares, segment_bytes, .. } = &*self.shared;
-        let Some(segment_bytes) = segment_bytes.filter(|_| self.can_begin_segments()) else { return Ok(()) };
-        disk.make_directory(segments::DIRECTORY)
-            .map_err(StoreError::file(format!("making {}", segments::DIRECTORY)))?;
-        spares.refill(disk, segment_bytes);
-        self.change(Box::new(drop), |ends| {
-            ends.segments.get_or_insert_with(|| Appender::new(None, identity.incarnation, segment_bytes));
-            Ok(())
-        })
-    }
-
     /// Appends entries after the last one. They are readable when this returns; `flushed` is called when they are on
     /// disk. Fails with `LogBroken` if an entry does not directly follow the previous one.
     pub fn append(&self, entries: Vec<LogEntry>, flushed: FlushCallback) -> Result<(), StoreError> {
@@ -151,17 +123,12 @@ impl<E: Engine> Log<E> {
                 }
                 last = Some(entry.id);
             }
-            self.write_to_database(ends, |batch| {
-                for entry in &entries {
-                    batch.put(keys::entry(entry.id.index), codec::encode_entry(entry));
-                }
-            })?;
             ends.state.last = last;
             for entry in entries {
-                ends.segments.iter_mut().for_each(|segments| segments.push(&entry));
+                ends.segments.push(&entry);
                 ends.tail.push(entry);
             }
-            ends.tail.trim(|index| ends.segments.as_ref().is_none_or(|segments| segments.is_flushed(index)));
+            ends.tail.trim(|index| ends.segments.is_flushed(index));
             Ok(())
         })
     }
@@ -169,7 +136,6 @@ impl<E: Engine> Log<E> {
     /// Saves the vote; `flushed` is called when it is on disk.
     pub fn save_vote(&self, vote: Vote, flushed: FlushCallback) -> Result<(), StoreError> {
         self.change(flushed, |ends| {
-            self.write_to_database(ends, |batch| batch.put(keys::VOTE, codec::encode_vote(&vote)))?;
             ends.vote = Some(vote);
             Ok(())
         })
@@ -178,9 +144,7 @@ impl<E: Engine> Log<E> {
     /// Sets the commit position in memory. The next flush saves it, so it never becomes durable before the committed
     /// entries do.
     pub fn save_committed(&self, committed: Option<LogId>) -> Result<(), StoreError> {
-        let mut ends = self.shared.ends.lock();
-        ends.committed = committed;
-        ends.committed_saved = false;
+        self.shared.ends.lock().committed = committed;
         Ok(())
     }
 
@@ -193,10 +157,7 @@ impl<E: Engine> Log<E> {
                 if let Some(LogId { index, .. }) = ends.committed.filter(|id| id.index >= first_removed) {
                     return Err(StoreError::HistoryDiffers { index, evidence: "the leader removes it" });
                 }
-                self.write_to_database(ends, |batch| {
-                    batch.delete_range(keys::entry(first_removed), keys::ENTRIES_END);
-                })?;
-                ends.segments.iter_mut().for_each(|segments| segments.index.cut_from(first_removed));
+                ends.segments.index.cut_from(first_removed);
                 ends.tail.cut_from(first_removed);
                 ends.truncations = ends.truncations.wrapping_add(1);
                 let purged = ends.state.purged.filter(|purged| purged.index >= first_removed);
@@ -207,18 +168,14 @@ impl<E: Engine> Log<E> {
     }
 
     /// Purges all entries up to and including `through`, which may lie beyond the last entry. They cannot be read after
-    /// this returns, and are deleted later in large batches.
+    /// this returns, and their segments are recycled later.
     pub fn purge(&self, through: LogId) -> Result<(), StoreError> {
         // A segment may be removed only after the purge is durable, so this starts a flush.
         self.change(Box::new(drop), |ends| {
             if ends.state.purged.is_some_and(|purged| purged.index >= through.index) {
                 return Ok(());
             }
-            self.write_to_database(ends, |batch| batch.put(keys::PURGED, codec::encode_log_id(&through)))?;
-            match &mut ends.segments {
-                Some(segments) => segments.index.cut_through(through.index),
-                None => self.shared.worker.add_tasks(|tasks| tasks.purge_through = Some(through.index)),
-            }
+            ends.segments.index.cut_through(through.index);
             ends.tail.cut_through(through.index);
             ends.state.purged = Some(through);
             if ends.state.last.is_none_or(|last| last.index <= through.index) {
@@ -264,20 +221,5 @@ impl<E: Engine> Log<E> {
         }
         self.shared.worker.wake();
         Ok(())
-    }
-
-    /// Writes a batch to the database. Does nothing if the log uses segments, because the next flush then records the
-    /// same change in a segment.
-    fn write_to_database(&self, ends: &Ends, fill: impl FnOnce(&mut Batch)) -> Result<(), StoreError> {
-        if ends.segments.is_some() {
-            return Ok(());
-        }
-        let mut batch = Batch::new();
-        fill(&mut batch);
-        self.shared.engine.write(&batch).map_err(|error| {
-            // Stop the Raft log. After a failed write, the database's write-ahead log may have lost earlier writes too.
-            self.shared.worker.fail(&error.to_string());
-            StoreError::from(error)
-        })
     }
 }

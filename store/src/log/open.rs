@@ -1,4 +1,4 @@
-//! Opens the log and checks it against the `SYNCED` mark.
+//! Creates and opens the log, and checks it against the `SYNCED` mark.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -7,45 +7,36 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 
 use super::mark::{MARK_FILE, MarkFile};
-use super::segments::{Appender, DIRECTORY, Spares};
+use super::segments::{Appender, DIRECTORY, FirstSegment, Spares, recover};
 use super::stored::StoredLog;
 use super::tail::Tail;
 use super::worker::Worker;
-use super::{Ends, Log, LogState, Shared};
-use crate::codec::{self, CodecError, Mark};
+use super::{Ends, Log, LogState, Shared, database};
+use crate::codec::{self, CodecError, LogPositions, Mark};
 use crate::directory::{LOG, damaged_file, unopenable};
-use crate::engine::{Batch, Disk, Engine};
+use crate::engine::{Disk, Engine, OpenMode};
 use crate::entry::{LogId, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::keys;
-use crate::options::{Options, SEGMENT_BYTES_DEFAULT};
+use crate::options::Options;
 
-pub(crate) fn create<E: Engine>(engine: &E, disk: &E::Disk, identity: &Identity) -> Result<(), StoreError> {
-    let mut batch = Batch::new();
-    batch.put(keys::FORMAT, crate::directory::DATA_FORMAT.to_be_bytes().to_vec());
-    batch.put(keys::IDENTITY, codec::encode_identity(identity));
-    engine.write(&batch)?;
-    engine.sync()?;
-    let mark = Mark { sequence: engine.sequence(), ..Mark::default() };
-    MarkFile::create(disk, mark).map_err(StoreError::file(format!("writing {MARK_FILE}")))
-}
-
-/// Creates an empty log that continues after `position`, for a node whose state includes all entries up to there.
-pub(crate) fn create_at<E: Engine>(
-    engine: &E,
-    disk: &E::Disk,
+/// Creates an empty log. With `start`, it has that vote and continues after that entry, for a node whose state includes
+/// all entries up to there.
+pub(crate) fn create<D: Disk>(
+    disk: &D,
     identity: &Identity,
-    vote: Vote,
-    position: LogId,
+    start: Option<(Vote, LogId)>,
+    segment_bytes: u32,
 ) -> Result<(), StoreError> {
-    create(engine, disk, identity)?;
-    let mut batch = Batch::new();
-    batch.put(keys::VOTE, codec::encode_vote(&vote));
-    batch.put(keys::PURGED, codec::encode_log_id(&position));
-    batch.put(keys::COMMITTED, codec::encode_log_id(&position));
-    engine.write(&batch)?;
-    Ok(engine.sync()?)
+    database::create(&disk.open(LOG, OpenMode::Create)?, identity)?;
+    let (vote, last) = start.unzip();
+    let positions = LogPositions { vote, committed: last, purged: last, last, first_segment: 0 };
+    let segment = FirstSegment::begin(disk, identity.incarnation, None, positions);
+    let mark = segment.and_then(|segment| segment.finish(segment_bytes));
+    let mark =
+        mark.map_err(StoreError::file(format!("creating {}", disk.root().join(DIRECTORY).display())))?;
+    MarkFile::create(disk, mark).map_err(StoreError::file(format!("writing {MARK_FILE}")))
 }
 
 pub(crate) struct LogInspection {
@@ -84,8 +75,8 @@ pub(crate) fn open<E: Engine>(
     options: Options,
     lock: Arc<<E::Disk as Disk>::Lock>,
 ) -> Result<Log<E>, StoreError> {
-    let stored = StoredLog::open(engine, disk, &identity)?;
-    let (LogInspection { vote, purged, last, broken, hole }, file) = inspect(&stored)?;
+    let mut stored = StoredLog::open(engine, disk, &identity)?;
+    let (LogInspection { vote, purged, last, broken, hole }, mut file) = inspect(&stored)?;
     if let Some(hole) = hole {
         return Err(hole);
     }
@@ -98,30 +89,26 @@ pub(crate) fn open<E: Engine>(
     }
     let failed = || StoreError::file(format!("opening {}", disk.root().join(DIRECTORY).display()));
     let committed = stored.committed()?;
-    let StoredLog { database: engine, disk, segments } = stored;
-    segments.iter().try_for_each(|found| found.make_durable(&disk)).map_err(failed())?;
-    let segment_bytes = options.segment_bytes.or(segments.as_ref().map(|_| SEGMENT_BYTES_DEFAULT));
-    let segments = segments
-        .zip(segment_bytes)
-        .map(|(found, bytes)| Appender::new(Some(found), identity.incarnation, bytes));
+    let segment_bytes = options.segment_bytes;
+    stored.segments.iter().try_for_each(|found| found.make_durable(disk)).map_err(failed())?;
+    if stored.needs_database()? {
+        let positions = LogPositions { vote, committed, purged, last, first_segment: 0 };
+        database::copy_to_segment(&stored, &identity, positions, segment_bytes)?;
+        stored.segments = recover(disk, &identity.incarnation)?;
+    }
+    let found = stored.segments.take();
+    let found = found.ok_or_else(|| damaged_file(disk, DIRECTORY, CodecError::Short))?;
+    database::empty(&stored, &mut file, Mark { generation: 0, sequence: found.sequence, vote, last })?;
+    let segments = Appender::after(found, identity.incarnation, segment_bytes);
     let state = LogState { purged, last };
     let tail = Tail::new(options.tail_bytes_max);
     let shared = Shared {
-        ends: Mutex::new(Ends {
-            state,
-            vote,
-            committed,
-            committed_saved: true,
-            truncations: 0,
-            tail,
-            segments,
-        }),
+        ends: Mutex::new(Ends { state, vote, committed, truncations: 0, tail, segments }),
         writer: Mutex::default(),
-        spares: Spares::open(&disk).map_err(failed())?,
+        spares: Spares::open(disk).map_err(failed())?,
         upkeep: Mutex::new(super::upkeep::Upkeep::new(file.with_clock(options.clock.now_us))),
         worker: Worker::new(options.fatal, options.clock),
-        engine,
-        disk,
+        disk: disk.clone(),
         identity,
         segment_bytes,
         _lock: lock,

@@ -8,10 +8,10 @@ use bytes::Bytes;
 
 use super::Log;
 use super::segments::DiskRead;
+use crate::codec;
 use crate::engine::Engine;
-use crate::entry::{LogEntry, LogId};
+use crate::entry::LogEntry;
 use crate::error::StoreError;
-use crate::{codec, keys};
 
 /// Which copy to read when an entry is both in memory and on disk.
 #[derive(Clone, Copy, Eq, PartialEq)]
@@ -35,8 +35,7 @@ impl<E: Engine> Log<E> {
     ) -> Result<Vec<LogEntry>, StoreError> {
         let mut found = ReadBatch::new(range.start, bytes_max);
         while let Some(disk_read) = self.next_disk_read(source, range.end, &mut found) {
-            let read = disk_read
-                .visit(&self.shared.engine, &self.shared.disk, &mut |key, value| found.add(key, value));
+            let read = disk_read.visit(&self.shared.disk, &mut |_, value| found.add(value));
             let read = found.error.take().map_or(read, Err);
             let whole = found.next == disk_read.entries.end && !disk_read.entries.is_empty();
             // Entries can be purged and deleted during the read. Each retry begins at a higher index, so the loop ends.
@@ -49,9 +48,7 @@ impl<E: Engine> Log<E> {
                 continue;
             }
             read?;
-            if found.begins_anywhere && found.entries.is_empty() && !disk_read.entries.is_empty() {
-                found.next = disk_read.entries.end;
-            } else if !whole {
+            if !whole {
                 break;
             }
         }
@@ -62,24 +59,20 @@ impl<E: Engine> Log<E> {
     /// returns `None`.
     fn next_disk_read(&self, source: Source, end: u64, found: &mut ReadBatch) -> Option<DiskRead> {
         let ends = self.shared.ends.lock();
-        let kept = ends.state.purged.map_or(0, LogId::next_index);
+        let kept = ends.segments.index.first().unwrap_or(u64::MAX);
         if found.next < kept {
             *found = ReadBatch::new(kept, found.bytes_max);
         }
         found.truncations = ends.truncations;
-        // Even if the log was never purged, its first entry may have a higher index than the caller asked for.
-        found.begins_anywhere = ends.state.purged.is_none();
-        let end = end.min(ends.state.last.map_or(0, LogId::next_index));
-        let unflushed =
-            |index: &u64| ends.segments.as_ref().is_some_and(|segments| !segments.is_flushed(*index));
+        let end = end.min(ends.segments.index.end());
+        let unflushed = |index: &u64| !ends.segments.is_flushed(*index);
         let in_memory = match source {
             Source::Memory => ends.tail.first(),
             Source::Disk => (kept..end).rev().take_while(unflushed).last(),
         };
         let disk_end = in_memory.map_or(end, |first| first.min(end));
         if found.next < disk_end {
-            let index = ends.segments.as_ref().map(|segments| &segments.index);
-            return Some(DiskRead::of(index, found.next..disk_end));
+            return Some(DiskRead::of(&ends.segments.index, found.next..disk_end));
         }
         let mut rest = ends.tail.from(found.next).take_while(|entry| entry.id.index < end);
         _ = rest.try_for_each(|entry| found.push(entry.clone()));
@@ -92,7 +85,6 @@ struct ReadBatch {
     bytes: usize,
     bytes_max: usize,
     next: u64,
-    begins_anywhere: bool,
     /// The value of the log's truncation counter when the last disk read was planned.
     truncations: u64,
     error: Option<StoreError>,
@@ -100,15 +92,7 @@ struct ReadBatch {
 
 impl ReadBatch {
     const fn new(next: u64, bytes_max: usize) -> Self {
-        Self {
-            entries: Vec::new(),
-            bytes: 0,
-            bytes_max,
-            next,
-            begins_anywhere: false,
-            truncations: 0,
-            error: None,
-        }
+        Self { entries: Vec::new(), bytes: 0, bytes_max, next, truncations: 0, error: None }
     }
 
     /// Adds the next entry, unless the batch would exceed `bytes_max`. The first entry is always added.
@@ -122,25 +106,13 @@ impl ReadBatch {
         ControlFlow::Continue(())
     }
 
-    fn add(&mut self, key: &[u8], value: &[u8]) -> ControlFlow<()> {
-        match self.decode(key, value) {
+    fn add(&mut self, value: &[u8]) -> ControlFlow<()> {
+        match codec::decode_entry(self.next, &Bytes::copy_from_slice(value)) {
             Ok(entry) => self.push(entry),
-            Err(error) => {
-                self.error = Some(error);
+            Err(source) => {
+                self.error = Some(StoreError::Damaged { what: format!("log entry {}", self.next), source });
                 ControlFlow::Break(())
             }
         }
-    }
-
-    fn decode(&mut self, key: &[u8], value: &[u8]) -> Result<LogEntry, StoreError> {
-        let index = keys::entry_index(key);
-        if self.begins_anywhere && self.entries.is_empty() {
-            self.next = index.unwrap_or(self.next);
-        }
-        if index != Some(self.next) {
-            return Err(StoreError::LogBroken { index: self.next, detail: "an entry is missing" });
-        }
-        codec::decode_entry(self.next, &Bytes::copy_from_slice(value))
-            .map_err(StoreError::damaged(format!("log entry {}", self.next)))
     }
 }

@@ -1,18 +1,24 @@
-//! Reads the Raft log from disk: the log database, then the segments that follow it. Used by startup, `fsck` and
-//! recovery.
+//! Reads the Raft log as any release has stored it: the entries in the database `log/`, then those in the segments. Used
+//! by startup, `fsck` and recovery.
 //!
 //! Invariant: this module changes nothing on disk.
 
 use std::ops::ControlFlow;
 
+use bytes::Bytes;
+
 use super::segments::{DiskRead, RecoveredSegments, recover};
 use crate::codec::{self, CodecError, LogPositions, Mark};
 use crate::directory::{LOG, unopenable};
 use crate::engine::{Engine, Visit};
-use crate::entry::{LogId, Vote};
+use crate::entry::{LogEntry, LogId, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::keys;
+
+const ROUND_ENTRIES_MAX: usize = 1_024;
+/// A batch of entries ends once it reaches this size, in bytes.
+const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 pub(crate) struct StoredLog<E: Engine> {
     pub(super) database: E,
@@ -74,12 +80,70 @@ impl<E: Engine> StoredLog<E> {
         let Some(index) = self.segments.as_ref().map(|segments| &segments.index) else { return Ok(()) };
         let mut next = index.first().map_or(u64::MAX, |held| held.max(first));
         while flow.is_continue() && next < index.end() {
-            let disk_read = DiskRead::of(Some(index), next..index.end());
-            disk_read.visit(&self.database, &self.disk, &mut |key, value| {
+            let disk_read = DiskRead::of(index, next..index.end());
+            disk_read.visit(&self.disk, &mut |key, value| {
                 flow = visit(key, value);
                 flow
             })?;
             next = disk_read.entries.end;
+        }
+        Ok(())
+    }
+
+    /// The index of the first unpurged entry; `None` if there is none.
+    pub(crate) fn first_index(&self) -> Result<Option<u64>, StoreError> {
+        let mut found = None;
+        self.entries(self.purged()?.map_or(0, LogId::next_index), &mut |key, _| {
+            found = keys::entry_index(key);
+            ControlFlow::Break(())
+        })?;
+        Ok(found)
+    }
+
+    /// Whether the segments lack the log's positions or its first entries.
+    pub(super) fn needs_database(&self) -> Result<bool, StoreError> {
+        let first = self.first_index()?;
+        Ok(self.segments.as_ref().is_none_or(|segments| segments.index.first() != first))
+    }
+
+    /// Visits the entries from `first` to `last`, both included, in batches. A gap or a damaged entry is an error.
+    pub(crate) fn walk(
+        &self,
+        first: u64,
+        last: u64,
+        mut visit: impl FnMut(Vec<LogEntry>) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        let mut next = first;
+        while next <= last {
+            let mut round = Vec::new();
+            let mut bytes: usize = 0;
+            let mut broken = None;
+            self.entries(next, &mut |key, value| match keys::entry_index(key) {
+                Some(index) if index == next && index <= last => {
+                    match codec::decode_entry(index, &Bytes::copy_from_slice(value)) {
+                        Ok(entry) => {
+                            bytes += entry.payload.size();
+                            round.push(entry);
+                            next = next.saturating_add(1);
+                        }
+                        Err(source) => {
+                            broken = Some(StoreError::Damaged { what: format!("log entry {index}"), source });
+                        }
+                    }
+                    if broken.is_some() || round.len() >= ROUND_ENTRIES_MAX || bytes >= ROUND_BYTES_MAX {
+                        return ControlFlow::Break(());
+                    }
+                    ControlFlow::Continue(())
+                }
+                _ => ControlFlow::Break(()),
+            })?;
+            if let Some(broken) = broken {
+                return Err(broken);
+            }
+            if round.is_empty() {
+                return Err(StoreError::LogBroken { index: next, detail: "an entry is missing" });
+            }
+            visit(round)?;
         }
         Ok(())
     }

@@ -10,11 +10,10 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use super::segments::SealedGroup;
-use super::{Ends, Log, Shared, upkeep};
-use crate::codec::{self, LogPositions, Mark};
-use crate::engine::{Batch, Engine, EngineError};
+use super::{Ends, Log, LogState, Shared, upkeep};
+use crate::codec::LogPositions;
+use crate::engine::Engine;
 use crate::error::StoreError;
-use crate::keys;
 
 /// Minimum time between two rounds of upkeep. The `SYNCED` file may lag behind the log by this time.
 const UPKEEP_PAUSE: Duration = Duration::from_millis(20);
@@ -36,16 +35,8 @@ pub(super) fn flush_once<E: Engine>(shared: &Shared<E>) {
 enum FlushError {
     #[error("an earlier disk operation failed")]
     EarlierFailure,
-    #[error(transparent)]
-    Database(#[from] EngineError),
     #[error("writing a log segment: {0}")]
     Segment(#[source] io::Error),
-}
-
-/// Identifies the writes that a flush has made durable.
-enum FlushOutcome {
-    Database(Mark),
-    Group { group: SealedGroup, opened_segment: bool },
 }
 
 /// Makes all writes durable and calls `done`. Queues the upkeep tasks only afterwards, so that waking the upkeep thread
@@ -54,7 +45,7 @@ fn flush<E: Engine>(shared: &Shared<E>, done: impl FnOnce(Result<(), Arc<FlushEr
     let worker = &shared.worker;
     let flushed =
         worker.timed(|| if worker.failed() { Err(FlushError::EarlierFailure) } else { write_out(shared) });
-    let flushed = match flushed {
+    let (group, opened_segment) = match flushed {
         Ok(flushed) => flushed,
         Err(error) => {
             worker.fail(&error.to_string());
@@ -62,60 +53,23 @@ fn flush<E: Engine>(shared: &Shared<E>, done: impl FnOnce(Result<(), Arc<FlushEr
         }
     };
     done(Ok(()));
-    worker.add_tasks(|tasks| match flushed {
-        FlushOutcome::Database(mark) => tasks.mark = Some(mark),
-        FlushOutcome::Group { group, opened_segment } => {
-            let LogPositions { vote, last, first_segment, .. } = group.positions;
-            tasks.mark = Some(Mark { generation: 0, sequence: group.sequence, vote, last });
-            tasks.first_segment = Some(first_segment);
-            tasks.empty_database = group.frees_database;
-            tasks.refill |= opened_segment;
-        }
+    worker.add_tasks(|tasks| {
+        tasks.mark = group.mark();
+        tasks.first_segment = group.positions.first_segment;
+        tasks.refill |= opened_segment;
     });
 }
 
-fn write_out<E: Engine>(shared: &Shared<E>) -> Result<FlushOutcome, FlushError> {
+/// Writes and flushes the waiting changes as one group. Also returns whether a segment file had to be opened.
+fn write_out<E: Engine>(shared: &Shared<E>) -> Result<(SealedGroup, bool), FlushError> {
     let mut ends = shared.ends.lock();
-    let Ends { state, vote, committed, .. } = *ends;
-    let Some(segments) = &mut ends.segments else {
-        save_committed(&shared.engine, &mut ends)?;
-        let mark = Mark { generation: 0, sequence: shared.engine.sequence(), vote, last: state.last };
-        drop(ends);
-        shared.engine.sync()?;
-        return Ok(FlushOutcome::Database(mark));
-    };
-    let group = segments.seal(LogPositions {
-        vote,
-        committed,
-        purged: state.purged,
-        last: state.last,
-        first_segment: 0,
-    });
+    let Ends { state: LogState { purged, last }, vote, committed, .. } = *ends;
+    let group = ends.segments.seal(LogPositions { vote, committed, purged, last, first_segment: 0 });
     drop(ends);
     let mut writer = shared.writer.lock();
-    if !writer.has_begun() {
-        // Sync the database before this process first writes to a segment. That write depends on earlier database
-        // writes, which may not be durable yet.
-        shared.engine.sync()?;
-    }
     let opened_segment = writer.write(&shared.disk, &shared.spares, &group).map_err(FlushError::Segment)?;
-    if let Some(segments) = &mut shared.ends.lock().segments {
-        segments.note_flushed();
-    }
-    Ok(FlushOutcome::Group { group, opened_segment })
-}
-
-/// Writes the commit position to the database if it has changed.
-fn save_committed<E: Engine>(engine: &E, ends: &mut Ends) -> Result<(), EngineError> {
-    if std::mem::replace(&mut ends.committed_saved, true) {
-        return Ok(());
-    }
-    let mut batch = Batch::new();
-    match ends.committed {
-        Some(id) => batch.put(keys::COMMITTED, codec::encode_log_id(&id)),
-        None => batch.delete(keys::COMMITTED),
-    }
-    engine.write(&batch)
+    shared.ends.lock().segments.note_flushed();
+    Ok((group, opened_segment))
 }
 
 /// The threads of a log. This value is dropped with the last clone of the log. Dropping it stops the threads, flushes

@@ -17,15 +17,11 @@ use crate::entry::FlushCallback;
 #[derive(Default)]
 pub(super) struct UpkeepTasks {
     /// The newest durable log position, to be written to the `SYNCED` file.
-    pub(super) mark: Option<Mark>,
-    /// The last entry to delete from the database.
-    pub(super) purge_through: Option<u64>,
+    pub(super) mark: Mark,
     /// The oldest segment that is still needed.
-    pub(super) first_segment: Option<u64>,
+    pub(super) first_segment: u64,
     /// Whether to prepare a spare file. Set when a segment is opened, because that may have used the last spare.
     pub(super) refill: bool,
-    /// Whether to empty the log database. Set once the segment files have replaced all of its entries.
-    pub(super) empty_database: bool,
 }
 
 #[derive(Default)]

@@ -6,7 +6,7 @@ use tally::ids::AttachmentId;
 use tally::row::{Row, RowKey};
 use tally::storage::Storage;
 
-use crate::engine::{Direction, Disk, OpenMode, Purpose, Reader as _};
+use crate::engine::{Direction, Disk, OpenMode, Reader as _};
 use crate::error::StoreError;
 use crate::{attachments, codec, directory, keys};
 
@@ -14,7 +14,7 @@ use crate::{attachments, codec, directory, keys};
 /// `disk`. Returns `None` if attachments are in an object storage bucket, because only a running node checks the
 /// bucket.
 pub fn lost_attachments<D: Disk>(disk: &D, holders: &[D]) -> Result<Option<u64>, StoreError> {
-    let rows = disk.open(&directory::current(disk)?, Purpose::State, OpenMode::ReadOnly)?;
+    let rows = disk.open(&directory::current(disk)?, OpenMode::ReadOnly)?;
     let storage =
         rows.get(&keys::row(&RowKey::Storage))?.map(|bytes| codec::decode_row(&RowKey::Storage, &bytes));
     let storage = storage.transpose().map_err(StoreError::damaged("Storage"))?;

@@ -20,7 +20,7 @@ use tally::units;
 
 use crate::backup::{BackupDirectory, ObjectKind, VerifiedBackup, founded_ledger};
 use crate::codec::{self, AppliedRecord};
-use crate::engine::{Batch, Disk, Engine, OpenMode, Purpose};
+use crate::engine::{Batch, Disk, Engine, OpenMode};
 use crate::entry::{LogId, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
@@ -137,7 +137,7 @@ fn establish<D: Disk>(
         term: record.term.saturating_add(TERM_LEAP.saturating_mul(skipped)),
         index: record.index.saturating_add(INDEX_LEAP.saturating_mul(skipped)),
     });
-    let engine = disk.open(&state, Purpose::State, OpenMode::Open)?;
+    let engine = disk.open(&state, OpenMode::Open)?;
     let copied = rewrite(&engine, plan, record)?;
     if copied.content != before.content || copied.forms != before.forms {
         let why = "the rows of the count changed while they were copied".to_owned();
@@ -147,8 +147,7 @@ fn establish<D: Disk>(
     let sums = Sums { state: state_hash, ..copied };
     set_applied(&engine, plan, position, state_hash)?;
     let vote = Vote { term: position.term, node: plan.identity.node, committed: false };
-    let log_engine = disk.open(directory::LOG, Purpose::Log, OpenMode::Create)?;
-    log::create_at(&log_engine, disk, &plan.identity, vote, position)?;
+    log::create(disk, &plan.identity, Some((vote, position)), crate::options::SEGMENT_BYTES_DEFAULT)?;
     directory::complete(disk, &state, &plan.identity)?;
     Ok(NewEpoch { position, sums })
 }

@@ -10,7 +10,7 @@ use tally::row::Ledger;
 
 use super::copy;
 use crate::backup::{BackupDirectory, LogBatch, LogLink, VerifiedBackup, founded_ledger, object_path};
-use crate::engine::{Disk, OpenMode, Purpose, Reader as _};
+use crate::engine::{Disk, OpenMode, Reader as _};
 use crate::entry::{LogEntry, LogId, Payload};
 use crate::error::StoreError;
 use crate::machine::{self, Machine, Sums, sums};
@@ -76,7 +76,7 @@ impl<D: Disk> Replay<D> {
                 copy(backups.disk(), &from, scratch, &to)?;
             }
         }
-        let engine = scratch.open(&state, Purpose::State, OpenMode::Open)?;
+        let engine = scratch.open(&state, OpenMode::Open)?;
         let identity = codec::decode_identity(&engine.get(&keys::IDENTITY)?.unwrap_or_default());
         let identity = identity.map_err(StoreError::damaged("the identity"))?;
         let machine = machine::open(engine, state, scratch, identity, &Options::default(), lock)?;

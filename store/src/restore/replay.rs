@@ -8,7 +8,7 @@ use tally::command::Header;
 use tally::epoch::EpochRecord;
 
 use super::{Survivor, copy};
-use crate::engine::{Disk, OpenMode, Purpose};
+use crate::engine::{Disk, OpenMode};
 use crate::entry::Payload;
 use crate::error::StoreError;
 use crate::machine::{self, Machine, Sums, sums};
@@ -112,7 +112,7 @@ impl<D: Disk> Survivor<D> {
                 copy(&self.disk, &from, disk, &to)?;
             }
         }
-        let engine = disk.open(state, Purpose::State, OpenMode::Open)?;
+        let engine = disk.open(state, OpenMode::Open)?;
         machine::open(engine, state.to_owned(), disk, report.identity, &Options::default(), Arc::clone(lock))
     }
 

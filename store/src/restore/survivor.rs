@@ -4,7 +4,6 @@
 //! or a log with a fault.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -13,17 +12,13 @@ use tally::ids::{AttachmentId, LogTime, NodeId};
 use tally::row::{Ledger, RowKey};
 
 use super::attachments::{is_lost, lost_attachments};
-use crate::engine::{Disk, Engine, OpenMode, Purpose, Reader as _};
+use crate::engine::{Disk, OpenMode, Reader as _};
 use crate::entry::{LogEntry, LogId, Payload, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::log::StoredLog;
 use crate::machine::{fence, read_applied, read_ledger, sums};
 use crate::{codec, directory, keys, log};
-
-const ROUND_ENTRIES_MAX: usize = 1_024;
-/// A batch of entries ends once it reaches this size, in bytes.
-const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 #[derive(Clone, Debug)]
 pub struct SurvivorReport {
@@ -72,7 +67,7 @@ impl<D: Disk> Survivor<D> {
     pub fn examine(disk: D) -> Result<Self, StoreError> {
         let lock = directory::lock_existing(&disk)?;
         let (identity, state) = directory::inspect_state(&disk)?;
-        let rows = disk.open(&state, Purpose::State, OpenMode::ReadOnly)?;
+        let rows = disk.open(&state, OpenMode::ReadOnly)?;
         let record = read_applied(&rows)?;
         // If the node died before its first flush, the state is empty and everything is in the log.
         let ledger = read_ledger(&rows)?.unwrap_or_default();
@@ -114,7 +109,7 @@ impl<D: Disk> Survivor<D> {
         through: u64,
         visit: impl FnMut(Vec<LogEntry>) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
-        self.log.as_ref().map_or(Ok(()), |(log, first)| walk(log, *first, through, visit))
+        self.log.as_ref().map_or(Ok(()), |(log, first)| log.walk(*first, through, visit))
     }
 
     /// The entry at `index`, if the log has it and the state does not.
@@ -123,7 +118,7 @@ impl<D: Disk> Survivor<D> {
         if let Some((log, first)) = &self.log
             && (*first..=self.report.last.index).contains(&index)
         {
-            walk(log, index, index, |mut round| {
+            log.walk(index, index, |mut round| {
                 found = round.pop();
                 Ok(())
             })?;
@@ -139,7 +134,7 @@ impl<D: Disk> Survivor<D> {
     /// may include attachments of refused forms, because the log references those too. `None` if attachments may be in
     /// an object storage bucket.
     pub fn lost_attachments(&self, holders: &[D]) -> Result<Option<u64>, StoreError> {
-        let rows = self.disk.open(&self.state, Purpose::State, OpenMode::ReadOnly)?;
+        let rows = self.disk.open(&self.state, OpenMode::ReadOnly)?;
         let mut only_in_log = BTreeSet::new();
         let mut has_moved = false;
         self.replay(self.report.last.index, |round| {
@@ -184,7 +179,7 @@ fn continue_with_log<D: Disk>(
     report: &mut SurvivorReport,
 ) -> Result<(StoredLog<D::Engine>, u64), LogFault> {
     directory::inspect(disk)?;
-    let database = disk.open(directory::LOG, Purpose::Log, OpenMode::ReadOnly).map_err(StoreError::from)?;
+    let database = disk.open(directory::LOG, OpenMode::ReadOnly).map_err(StoreError::from)?;
     let stored = StoredLog::open(database, disk, &report.identity)?;
     let found = log::inspect(&stored)?.0;
     let applied = report.applied;
@@ -200,8 +195,8 @@ fn continue_with_log<D: Disk>(
     let last = found.last.unwrap_or_default().max(applied);
     let mut membership = report.membership.clone();
     // A log begins at index 0 or 1, depending on how the cluster was founded.
-    let first = if has_state { applied.next_index() } else { first_index(&stored)? };
-    walk(&stored, first, last.index, |round| {
+    let first = if has_state { applied.next_index() } else { stored.first_index()?.unwrap_or(0) };
+    stored.walk(first, last.index, |round| {
         for entry in round {
             match entry.payload {
                 Payload::Blank => {}
@@ -249,16 +244,6 @@ fn moves_attachments(entry: &LogEntry) -> bool {
     items.iter().any(|item| matches!(item.command, Command::SetStorage { .. }))
 }
 
-/// Index of the log's first entry; 0 if the log is empty.
-fn first_index<E: Engine>(log: &StoredLog<E>) -> Result<u64, StoreError> {
-    let mut found = 0;
-    log.entries(0, &mut |key, _| {
-        found = keys::entry_index(key).unwrap_or_default();
-        ControlFlow::Break(())
-    })?;
-    Ok(found)
-}
-
 /// Applies a log entry to `ledger`. Updates only the fields that `SurvivorReport` shows.
 fn apply_to_ledger(ledger: &mut Ledger, frame: &[u8]) {
     // Skip an entry that cannot be decoded. The replay names it.
@@ -275,46 +260,4 @@ fn apply_to_ledger(ledger: &mut Ledger, frame: &[u8]) {
             ledger.next_node.0 = ledger.next_node.0.saturating_add(1);
         }
     }
-}
-
-/// Visits the entries from `first` to `last`, both included, in batches. A gap or a damaged entry is an error.
-fn walk<E: Engine>(
-    log: &StoredLog<E>,
-    first: u64,
-    last: u64,
-    mut visit: impl FnMut(Vec<LogEntry>) -> Result<(), StoreError>,
-) -> Result<(), StoreError> {
-    let mut next = first;
-    while next <= last {
-        let mut round = Vec::new();
-        let mut bytes: usize = 0;
-        let mut broken = None;
-        log.entries(next, &mut |key, value| match keys::entry_index(key) {
-            Some(index) if index == next && index <= last => {
-                match codec::decode_entry(index, &Bytes::copy_from_slice(value)) {
-                    Ok(entry) => {
-                        bytes += entry.payload.size();
-                        round.push(entry);
-                        next = next.saturating_add(1);
-                    }
-                    Err(source) => {
-                        broken = Some(StoreError::Damaged { what: format!("log entry {index}"), source });
-                    }
-                }
-                if broken.is_some() || round.len() >= ROUND_ENTRIES_MAX || bytes >= ROUND_BYTES_MAX {
-                    return ControlFlow::Break(());
-                }
-                ControlFlow::Continue(())
-            }
-            _ => ControlFlow::Break(()),
-        })?;
-        if let Some(broken) = broken {
-            return Err(broken);
-        }
-        if round.is_empty() {
-            return Err(StoreError::LogBroken { index: next, detail: "an entry is missing" });
-        }
-        visit(round)?;
-    }
-    Ok(())
 }

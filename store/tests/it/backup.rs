@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use store::backup::{BackupDirectory, BackupSource, BatchEntry, LogBatch, LogLink, ObjectProgress};
-use store::engine::{Disk, Engine, OpenMode, Purpose};
+use store::engine::{Disk, Engine};
 use store::restore::{
     EpochPlan, INDEX_LEAP, Replay, RestorePoint, Survivor, TERM_LEAP, leap, recover, restore,
 };
@@ -15,6 +15,7 @@ use tally::query::StateQueries as _;
 use crate::fixture::{
     IDENTITY, append, apply, entries, founded, founding, memory, ppwp, reports, rocks, station,
 };
+use crate::log_database::{change_database, key, without_segments};
 
 const NEXT: Identity =
     Identity { cluster: [8; 16], epoch: 2, node: 1_004, incarnation: [3; 16], edge: false };
@@ -303,8 +304,7 @@ fn backups_with_same_id_are_both_kept() {
 
 #[test]
 fn recovery_uses_only_the_state_if_the_log_has_a_gap() {
-    let place = tempfile::tempdir().unwrap();
-    let disk = RocksDisk::new(&place.path().join("old"));
+    let disk = MemoryDisk::new();
     let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     let all: Vec<_> = founding().into_iter().chain(reports(6)).collect();
     let entries = entries(1, &all);
@@ -312,16 +312,11 @@ fn recovery_uses_only_the_state_if_the_log_has_a_gap() {
     machine.apply(entries[..4].to_vec()).unwrap();
     machine.flush().unwrap();
     drop((log, machine));
-    let mut batch = store::engine::Batch::new();
-    batch.delete([&[0x01][..], &6_u64.to_be_bytes()].concat());
-    {
-        let log = disk.open("log", Purpose::Log, OpenMode::Open).unwrap();
-        log.write(&batch).unwrap();
-        log.sync().unwrap();
-    }
+    without_segments(&disk, &entries);
+    change_database(&disk, |batch| batch.delete(key(6)));
     let survivor = Survivor::examine(disk).unwrap();
     assert!(survivor.report().faults[0].contains("index 6"), "{:?}", survivor.report());
-    let target = RocksDisk::new(&place.path().join("new"));
+    let target = MemoryDisk::new();
     assert_eq!((survivor.report().state_only, survivor.report().last), (true, entries[3].id));
     let made =
         recover(&target, &survivor, &epoch_plan(EpochCause::Recovered, entries[3].id), u64::MAX).unwrap();
@@ -331,12 +326,10 @@ fn recovery_uses_only_the_state_if_the_log_has_a_gap() {
 
 #[test]
 fn log_detects_deleted_files_while_open() {
-    for (segment_bytes, deleted) in [(None, "log"), (Some(4_096), "segments"), (None, "IDENTITY")] {
+    for deleted in ["log", "segments", "IDENTITY"] {
         let place = tempfile::tempdir().unwrap();
         let disk = RocksDisk::new(place.path());
-        let (log, _machine) =
-            create_on(&disk, &IDENTITY, Options { segment_bytes, ..Options::default() }).unwrap();
-        log.use_segments().unwrap();
+        let (log, _machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
         append(&log, &entries(1, &founding()));
         assert_eq!(log.missing_file().unwrap(), None);
         // Retry, because the open database may create a file while its directory is being removed.

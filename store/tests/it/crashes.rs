@@ -24,15 +24,14 @@ const STEPS_MAX: u64 = 200;
 const OTHER: Identity = Identity { node: 3, incarnation: [8; 16], ..IDENTITY };
 
 /// Options without background threads. A failed flush does not end the process, because these tests cause failures.
-fn driven() -> Options {
+pub(crate) fn driven() -> Options {
     let fatal: store::Fatal = Arc::new(|_| ());
-    let segment_bytes = Some(600);
-    Options { flusher: Flusher::Driven, fatal, segment_bytes, levels: LEVELS_NEXT, ..Options::default() }
+    Options { flusher: Flusher::Driven, fatal, segment_bytes: 600, levels: LEVELS_NEXT, ..Options::default() }
 }
 
 /// Runs `work` repeatedly, and each time simulates a power loss before a different disk step. Runs `check` after each
 /// run. Returns the number of steps.
-fn at_every_step(
+pub(crate) fn at_every_step(
     prepare: impl Fn() -> MemoryDisk,
     work: impl Fn(&StepDisk<MemoryDisk>) -> Result<(), StoreError>,
     check: impl Fn(&MemoryDisk, u64),
@@ -123,19 +122,14 @@ fn snapshot_install_is_atomic_across_crashes() {
 }
 
 /// A short workload: appends and applies entries, saves votes, builds snapshots, purges the log and raises the feature
-/// level. `acknowledged` receives the index of the last entry whose flush was confirmed. The log starts using segment
-/// files just before it appends `all[segments_from]`.
+/// level. `acknowledged` receives the index of the last entry whose flush was confirmed.
 fn run_workload<D: Disk>(
     disk: &D,
     all: &[LogEntry],
-    segments_from: usize,
     acknowledged: &Arc<AtomicU64>,
 ) -> Result<(), StoreError> {
     let (log, machine) = open_on(disk, None, driven())?;
     let append = |part: &[LogEntry]| {
-        if part.first() == all.get(segments_from) {
-            log.use_segments()?;
-        }
         let acknowledged = Arc::clone(acknowledged);
         let last = part.last().unwrap().id.index;
         let flushed = move |result: std::io::Result<()>| {
@@ -197,11 +191,8 @@ fn log_and_state_stay_consistent_after_any_crash() {
         assert_eq!(machine.recompute_hash().unwrap(), wanted, "step {step}");
         assert_eq!(machine.verify(&|| true).unwrap(), Vec::<String>::new(), "step {step}");
     };
-    for segments_from in [0, 4, 8, usize::MAX] {
-        let steps =
-            at_every_step(prepare, |disk| run_workload(disk, &all, segments_from, &acknowledged), check);
-        assert!(steps >= 18, "only {steps} steps were found");
-    }
+    let steps = at_every_step(prepare, |disk| run_workload(disk, &all, &acknowledged), check);
+    assert!(steps >= 18, "only {steps} steps were found");
 }
 
 const DIRECTORY: &str = "RAKIT_TEST_CRASH_DIRECTORY";

@@ -32,7 +32,7 @@ enum OpenOutcome {
 const FLIPS: [usize; 4] = [0, 333, 640, 999];
 const CUTS: [usize; 2] = [0, 700];
 
-/// A data directory with every kind of file. Both databases have SST files, write-ahead logs and manifests. The Raft
+/// A data directory with every kind of file. Both databases have SST files and manifests. The Raft
 /// log has been purged, and the state was installed from a snapshot. The directory also holds a snapshot.
 struct Fixture {
     place: tempfile::TempDir,
@@ -43,12 +43,17 @@ struct Fixture {
 const PURGED: u64 = 3;
 const TERM: u64 = 3;
 
+/// Each flush fills a segment, so that no segment has unused space.
+fn options() -> Options {
+    Options { segment_bytes: 1, ..Options::default() }
+}
+
 fn fixture() -> Fixture {
     let place = tempfile::tempdir().unwrap();
     let disk = RocksDisk::new(place.path());
     let proposals: Vec<_> = founding().into_iter().chain(reports(9)).collect();
     let all = entries(1, &proposals);
-    let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
+    let (log, machine) = create_on(&disk, &IDENTITY, options()).unwrap();
     let (callback, result) = flushed();
     log.save_vote(store::Vote { term: TERM, node: 2, committed: true }, callback).unwrap();
     wait(&result);
@@ -56,8 +61,7 @@ fn fixture() -> Fixture {
     machine.apply(all[..6].to_vec()).unwrap();
     machine.flush().unwrap();
     drop((log, machine));
-    // Reopening flushes the write-ahead log into an SST file.
-    let (log, machine) = open_on(&disk, None, Options::default()).unwrap();
+    let (log, machine) = open_on(&disk, None, options()).unwrap();
     let snapshot = machine.build_snapshot().unwrap();
     let mut receiving = machine.receive_snapshot(snapshot.manifest().clone()).unwrap();
     transfer(&snapshot, &mut receiving).unwrap();
@@ -67,7 +71,7 @@ fn fixture() -> Fixture {
     machine.apply(all[6..9].to_vec()).unwrap();
     machine.flush().unwrap();
     drop((log, machine));
-    let (log, machine) = open_on(&disk, None, Options::default()).unwrap();
+    let (log, machine) = open_on(&disk, None, options()).unwrap();
     append(&log, &all[9..]);
     machine.apply(all[9..].to_vec()).unwrap();
     let hash = machine.state_hash().hash;
@@ -123,7 +127,7 @@ fn damage_file(path: &Path, damage: Damage) {
 /// Opens a data directory, replays the log into the state as at startup, and compares all data with the fixture.
 fn open_and_check(directory: &Path, fixture: &Fixture) -> OpenOutcome {
     let disk = RocksDisk::new(directory);
-    let (log, machine) = match open_on(&disk, None, Options::default()) {
+    let (log, machine) = match open_on(&disk, None, options()) {
         Ok(opened) => opened,
         Err(error) => return OpenOutcome::Refusal(error.to_string()),
     };
@@ -167,6 +171,7 @@ fn kind(path: &Path) -> String {
     let name = path.file_name().unwrap().to_str().unwrap();
     let place = match text.split('/').next().unwrap() {
         "log" => "log/",
+        "segments" => "segments/",
         "snapshots" => "snapshot/",
         "staging" => "staging/",
         part if part.starts_with("state-") => "state/",
@@ -191,10 +196,10 @@ fn may_be_harmless(kind: &str, damage: Damage) -> bool {
         // A crash can tear the last record of a RocksDB manifest. The node then falls back on the previous state or on
         // the log.
         "log/MANIFEST" | "state/MANIFEST" => matches!(damage, Damage::CutTail | Damage::Cut(700)),
-        // Any damage to these files may be harmless. RocksDB never reads `OPTIONS` and `IDENTITY`, the state's
-        // write-ahead log is empty, and the store removes a snapshot with a damaged manifest when it opens.
-        "log/OPTIONS" | "state/OPTIONS" | "log/IDENTITY" | "state/IDENTITY" | "state/wal"
-        | "snapshot/wal" | "snapshot/MANIFEST" => true,
+        // Any damage to these files may be harmless. RocksDB never reads `OPTIONS` and `IDENTITY`, the
+        // write-ahead logs are empty, a spare has no content, and the store removes a snapshot with a damaged manifest when it opens.
+        "log/OPTIONS" | "state/OPTIONS" | "log/IDENTITY" | "state/IDENTITY" | "state/wal" | "log/wal"
+        | "segments/spare" | "snapshot/wal" | "snapshot/MANIFEST" => true,
         _ => false,
     }
 }
@@ -222,11 +227,11 @@ fn file_damage_is_either_detected_or_harmless() {
             copy(fixture.place.path(), &directory);
             damage_file(&directory.join(path), damage);
             let name = path.file_name().unwrap().to_str().unwrap();
-            // If a write-ahead log is truncated or missing, the error mentions the log directory. If `CURRENT` is
+            // If the end of the log is lost, the error names the last segment that has a group. If `CURRENT` is
             // damaged, the error may mention the manifest that `CURRENT` points to.
             let named = |text: &str| {
                 text.contains(name)
-                    || (kind == "log/wal" && text.contains("log/ with"))
+                    || (kind == "segments/log" && text.contains("segments/log-"))
                     || (name == "CURRENT" && text.contains("/MANIFEST-"))
             };
             match open_and_check(&directory, &fixture) {

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use store::codec::{decode_row, encode_row};
-use store::engine::{Batch, Direction, Disk, Engine, OpenMode, Purpose};
+use store::engine::{Batch, Direction, Disk, Engine, OpenMode};
 use store::fsck::{Report, fsck_on};
 use store::scrub::ScrubResult;
 use store::{Log, Machine, Options, StoreError, open_on};
@@ -16,6 +16,7 @@ use tally::station::Tally;
 use crate::fixture::{
     OpenStore, STATIONS, append, apply, entries, founding, mark, memory, ppwp, reports, rocks,
 };
+use crate::log_database::{change_database, key, without_segments};
 
 /// Appends and applies the entries of a small election, then builds a snapshot.
 fn fill<E: Engine>(log: &Log<E>, machine: &Machine<E>) {
@@ -42,7 +43,7 @@ fn filled<D: Disk>(disk: &D, (log, machine): OpenStore<D>) -> &D {
 fn state<D: Disk>(disk: &D) -> D::Engine {
     let current = disk.read("CURRENT").unwrap().unwrap();
     let directory = String::from_utf8(current.to_vec()).unwrap();
-    disk.open(directory.split(' ').next().unwrap(), Purpose::State, OpenMode::Open).unwrap()
+    disk.open(directory.split(' ').next().unwrap(), OpenMode::Open).unwrap()
 }
 
 /// Names of the checks that found something.
@@ -199,17 +200,13 @@ fn scrub_can_be_interrupted() {
 fn fsck_identifies_missing_and_misplaced_log_entries() {
     let (disk, opened) = memory();
     let disk = filled(&disk, opened);
-    {
-        let log = disk.open("log", Purpose::Log, OpenMode::Open).unwrap();
-        let (_, entry) = first(&log, 0x01);
-        let key = |index: u64| [&[1_u8][..], &index.to_be_bytes()].concat();
-        let mut batch = Batch::new();
+    let all = open_on(disk, None, Options::default()).unwrap().0.read(0, u64::MAX, usize::MAX).unwrap();
+    without_segments(disk, &all);
+    change_database(disk, |batch| {
         batch.delete(key(5));
         // Store an entry under the key of another index.
-        batch.put(key(9), entry);
-        log.write(&batch).unwrap();
-        log.sync().unwrap();
-    }
+        batch.put(key(9), store::codec::encode_entry(&all[0]));
+    });
     let report = fsck_on(disk).unwrap();
     assert_eq!(wrong(&report), ["log entries"]);
     let found = findings(&report, "log entries");

@@ -1,4 +1,4 @@
-//! Compares the log with a plain list: on both engines, with and without segments, across restarts and power losses.
+//! Compares the log with a plain list: on both engines, across restarts and power losses.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,7 +31,6 @@ enum Step {
     PurgeBy(u64),
     Vote(u64),
     Committed,
-    UseSegments,
     Restart,
     Read(u64, u64, usize),
 }
@@ -43,7 +42,6 @@ fn step() -> impl Strategy<Value = Step> {
         1 => (0..6_u64).prop_map(Step::PurgeBy),
         1 => (0..9_u64).prop_map(Step::Vote),
         1 => Just(Step::Committed),
-        1 => Just(Step::UseSegments),
         1 => Just(Step::Restart),
         4 => (0..40_u64, 0..40_u64, 0..200_usize).prop_map(|(first, count, bytes)| Step::Read(first, count, bytes)),
     ]
@@ -134,7 +132,6 @@ impl Model {
                 log.save_committed(self.last).unwrap();
                 self.committed = self.last;
             }
-            Step::UseSegments => log.use_segments().unwrap(),
             Step::Restart => {}
             Step::Read(first, count, bytes) => {
                 let found = log.read(*first, first + count, *bytes).unwrap();
@@ -148,7 +145,7 @@ fn history<D: Disk>(disk: &D, tail: usize, steps: &[Step]) {
     // `tail` selects how much the in-memory tail holds: almost nothing, a few entries, or all entries. Segments are
     // small: each holds the data of a few flushes.
     let tail_bytes_max = [1, 300, 1_000_000][tail];
-    let options = Options { tail_bytes_max, segment_bytes: Some(500), ..Options::default() };
+    let options = Options { tail_bytes_max, segment_bytes: 500, ..Options::default() };
     let mut log = create_on(disk, &IDENTITY, options.clone()).unwrap().0;
     let mut model = Model::default();
     for step in steps.iter().chain([&Step::Restart]) {
@@ -260,29 +257,21 @@ fn open_fails_if_acknowledged_entries_are_missing() {
 
 #[test]
 fn failed_flush_is_fatal_and_stops_acknowledgements() {
-    for segments in [false, true] {
-        let disk = MemoryDisk::new();
-        let calls = Arc::new(AtomicUsize::new(0));
-        let counted = Arc::clone(&calls);
-        let fatal: store::Fatal = Arc::new(move |_| {
-            counted.fetch_add(1, Ordering::SeqCst);
-        });
-        let (log, _machine) = create_on(&disk, &IDENTITY, Options { fatal, ..driven() }).unwrap();
-        if segments {
-            log.use_segments().unwrap();
-            log.drive();
-            disk.fail_next_file_sync("segments/log-");
-        } else {
-            disk.database("log").unwrap().fail_next_sync();
-        }
-        for index in 0..2 {
-            let (callback, result) = flushed();
-            log.append(vec![entry(index, 1, 10)], callback).unwrap();
-            log.drive();
-            assert!(result.recv().unwrap().is_err(), "entry {index}");
-        }
-        assert_eq!(calls.load(Ordering::SeqCst), 1);
+    let disk = MemoryDisk::new();
+    let calls = Arc::new(AtomicUsize::new(0));
+    let counted = Arc::clone(&calls);
+    let fatal: store::Fatal = Arc::new(move |_| {
+        counted.fetch_add(1, Ordering::SeqCst);
+    });
+    let (log, _machine) = create_on(&disk, &IDENTITY, Options { fatal, ..driven() }).unwrap();
+    disk.fail_next_file_sync("segments/log-");
+    for index in 0..2 {
+        let (callback, result) = flushed();
+        log.append(vec![entry(index, 1, 10)], callback).unwrap();
+        log.drive();
+        assert!(result.recv().unwrap().is_err(), "entry {index}");
     }
+    assert_eq!(calls.load(Ordering::SeqCst), 1);
 }
 
 #[test]
@@ -290,8 +279,6 @@ fn restart_after_a_failed_flush_makes_readable_entries_durable() {
     let disk = MemoryDisk::new();
     let options = || Options { fatal: Arc::new(|_| ()), ..driven() };
     let (log, machine) = create_on(&disk, &IDENTITY, options()).unwrap();
-    log.use_segments().unwrap();
-    log.drive();
     disk.fail_next_file_sync("segments/log-");
     log.append(vec![entry(0, 1, 10_000)], flushed().0).unwrap();
     log.drive();
@@ -304,24 +291,12 @@ fn restart_after_a_failed_flush_makes_readable_entries_durable() {
 }
 
 #[test]
-fn log_refuses_gap_and_damaged_entry() {
-    let (disk, (log, machine)) = memory();
+fn log_refuses_gap() {
+    let (_disk, (log, _machine)) = memory();
     append(&log, &[entry(0, 1, 10), entry(1, 1, 10)]);
     let (callback, _result) = flushed();
     let error = log.append(vec![entry(3, 1, 10)], callback).unwrap_err();
     assert!(matches!(error, StoreError::LogBroken { index: 3, .. }), "{error}");
-    drop((log, machine));
-    let engine = disk.database("log").unwrap();
-    let mut key = vec![1_u8];
-    key.extend_from_slice(&0_u64.to_be_bytes());
-    let mut value = store::engine::Reader::get(&engine, &key).unwrap().unwrap().to_vec();
-    let last = value.len() - 1;
-    value[last] ^= 1;
-    let mut batch = store::engine::Batch::new();
-    batch.put(key, value);
-    engine.write(&batch).unwrap();
-    let error = open_on(&disk, None, Options::default()).map(|_| ()).unwrap_err();
-    assert!(matches!(error, StoreError::Damaged { .. }), "{error}");
 }
 
 #[test]
@@ -351,10 +326,13 @@ fn read_during_appends_misses_no_entry() {
 #[test]
 fn entries_purged_during_a_read_are_left_out() {
     let disk = StepDisk::new(MemoryDisk::new());
-    // Keep almost no entries in memory, so that reads go to the database.
-    let options = Options { tail_bytes_max: 1, ..driven() };
+    // Keep almost no entries in memory, so that reads go to the disk. Each flush fills a segment.
+    let options = Options { tail_bytes_max: 1, segment_bytes: 1, ..driven() };
     let (log, _machine) = create_on(&disk, &IDENTITY, options).unwrap();
-    log.append((0..10).map(|index| entry(index, 1, 10)).collect(), Box::new(drop)).unwrap();
+    for index in 0..10 {
+        log.append(vec![entry(index, 1, 10)], Box::new(drop)).unwrap();
+        log.drive();
+    }
     log.purge(LogId { term: 1, index: 1 }).unwrap();
     log.drive();
     let purging = log.clone();

@@ -18,6 +18,7 @@ mod golden;
 mod histories;
 mod levels;
 mod log;
+mod log_database;
 mod machine;
 mod memory;
 mod segments;

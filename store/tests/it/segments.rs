@@ -16,7 +16,7 @@ const SEGMENT_BYTES: u32 = 4_096;
 const ENTRIES: u64 = 40;
 
 fn options() -> Options {
-    Options { flusher: Flusher::Driven, segment_bytes: Some(SEGMENT_BYTES), ..Options::default() }
+    Options { flusher: Flusher::Driven, segment_bytes: SEGMENT_BYTES, ..Options::default() }
 }
 
 fn entries(indexes: std::ops::Range<u64>) -> Vec<LogEntry> {
@@ -32,13 +32,10 @@ fn append(log: &Log<MemoryEngine>, indexes: std::ops::Range<u64>) {
     }
 }
 
-/// A log with its first `in_database` entries in the database and the rest in segments.
-fn filled(in_database: u64) -> (MemoryDisk, Log<MemoryEngine>) {
+fn filled() -> (MemoryDisk, Log<MemoryEngine>) {
     let disk = MemoryDisk::new();
     let (log, _machine) = create_on(&disk, &IDENTITY, options()).unwrap();
-    append(&log, 0..in_database);
-    log.use_segments().unwrap();
-    append(&log, in_database..ENTRIES);
+    append(&log, 0..ENTRIES);
     (disk, log)
 }
 
@@ -53,7 +50,7 @@ fn read_all(disk: &MemoryDisk) -> Result<Vec<LogEntry>, StoreError> {
 
 #[test]
 fn torn_final_write_is_always_discarded() {
-    let (disk, log) = filled(0);
+    let (disk, log) = filled();
     let before = disk.copy();
     let last = files(&disk, "log-").pop().unwrap();
     append(&log, ENTRIES..ENTRIES + 1);
@@ -78,7 +75,7 @@ fn torn_final_write_is_always_discarded() {
 
 #[test]
 fn segment_corruption_is_either_detected_or_harmless() {
-    let (disk, log) = filled(3);
+    let (disk, log) = filled();
     drop(log);
     let mut refused = 0;
     for file in files(&disk, "log-") {
@@ -95,31 +92,29 @@ fn segment_corruption_is_either_detected_or_harmless() {
             }
         }
     }
-    assert!(refused > (ENTRIES - 3) * 280 / 7, "{refused}");
+    assert!(refused > ENTRIES * 280 / 7, "{refused}");
 }
 
 #[test]
 fn missing_segment_is_detected_on_read_and_by_fsck() {
-    for in_database in [0, 3] {
-        let (disk, log) = filled(in_database);
-        drop(log);
-        assert!(fsck_on(&disk).unwrap().checks.iter().all(|check| check.wrong == 0));
-        let segments = files(&disk, "log-");
-        assert_eq!(segments.len(), 4);
-        for missing in segments.iter().map(String::as_str).chain(["segments"]) {
-            let damaged = disk.copy();
-            damaged.remove_tree(missing).unwrap();
-            let error = read_all(&damaged).unwrap_err();
-            assert!(error.to_string().contains("segments/"), "{missing}: {error}");
-            let found = fsck_on(&damaged).map(|report| report.checks.iter().any(|check| check.wrong > 0));
-            assert!(found.unwrap_or(true), "{missing}");
-        }
+    let (disk, log) = filled();
+    drop(log);
+    assert!(fsck_on(&disk).unwrap().checks.iter().all(|check| check.wrong == 0));
+    let segments = files(&disk, "log-");
+    assert_eq!(segments.len(), 4);
+    for missing in segments.iter().map(String::as_str).chain(["segments"]) {
+        let damaged = disk.copy();
+        damaged.remove_tree(missing).unwrap();
+        let error = read_all(&damaged).unwrap_err();
+        assert!(error.to_string().contains("segments/"), "{missing}: {error}");
+        let found = fsck_on(&damaged).map(|report| report.checks.iter().any(|check| check.wrong > 0));
+        assert!(found.unwrap_or(true), "{missing}");
     }
 }
 
 #[test]
 fn recycled_segments_never_return_old_entries() {
-    let (disk, log) = filled(5);
+    let (disk, log) = filled();
     for end in (ENTRIES..1_000).step_by(20) {
         append(&log, end..end + 20);
         log.purge(LogId { term: 1, index: end }).unwrap();
@@ -127,13 +122,11 @@ fn recycled_segments_never_return_old_entries() {
         assert!(files(&disk, "").len() <= 8, "{:?}", files(&disk, ""));
         assert_eq!(read_all(&disk.after_power_loss()).unwrap(), entries(end + 1..end + 20));
     }
-    let first_key = [&[1_u8][..], &0_u64.to_be_bytes()].concat();
-    assert_eq!(store::engine::Reader::get(&disk.database("log").unwrap(), &first_key).unwrap(), None);
 }
 
 #[test]
 fn full_disk_keeps_at_most_one_spare_segment() {
-    let (disk, log) = filled(0);
+    let (disk, log) = filled();
     disk.set_space(Space { free_bytes: 1 << 20, total_bytes: 1 << 40 });
     append(&log, ENTRIES..100);
     assert_eq!(files(&disk, "spare-"), Vec::<String>::new());
@@ -145,7 +138,7 @@ fn full_disk_keeps_at_most_one_spare_segment() {
 
 #[test]
 fn log_read_tolerates_concurrent_truncation() {
-    let (disk, log) = filled(0);
+    let (disk, log) = filled();
     drop(log);
     let disk = StepDisk::new(disk);
     let (log, _machine) = open_on(&disk, None, options()).unwrap();

@@ -12,9 +12,7 @@ use std::sync::{Arc, Weak};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use store::engine::disk::Space;
-use store::engine::{
-    Batch, Direction, Disk, Engine, EngineError, OpenMode, Purpose, Reader, SortedRow, Visit,
-};
+use store::engine::{Batch, Direction, Disk, Engine, EngineError, OpenMode, Reader, SortedRow, Visit};
 
 /// How the crash is simulated when the step limit is reached.
 #[derive(Clone, Copy, Debug)]
@@ -162,11 +160,6 @@ impl<D: Disk> Engine for StepEngine<D> {
         self.inner.write(batch)
     }
 
-    fn sync(&self) -> Result<(), EngineError> {
-        self.steps.step().map_err(database)?;
-        self.inner.sync()
-    }
-
     fn flush(&self) -> Result<(), EngineError> {
         self.steps.step().map_err(database)?;
         self.inner.flush()
@@ -279,11 +272,11 @@ impl<D: Disk> Disk for StepDisk<D> {
         self.inner.remove_tree(path)
     }
 
-    fn open(&self, path: &str, purpose: Purpose, mode: OpenMode) -> Result<StepEngine<D>, EngineError> {
+    fn open(&self, path: &str, mode: OpenMode) -> Result<StepEngine<D>, EngineError> {
         if mode == OpenMode::Create {
             self.steps.step().map_err(database)?;
         }
-        Ok(StepEngine { inner: self.inner.open(path, purpose, mode)?, steps: self.steps.clone() })
+        Ok(StepEngine { inner: self.inner.open(path, mode)?, steps: self.steps.clone() })
     }
 
     fn checkpoint(&self, engine: &StepEngine<D>, path: &str) -> Result<(), EngineError> {

@@ -16,9 +16,11 @@ use crate::engine::disk::DataFile;
 const SPARE_PREFIX: &str = "spare-";
 /// Maximum number of spare files. Further purged segments are deleted instead of recycled.
 const SPARES_MAX: usize = 16;
+/// A larger segment is deleted instead of recycled, because every start would read all of it.
+const SPARE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// Size of one write while prefilling, in bytes. After larger writes, the page cache would hold the file in larger
 /// blocks. Each later flush of the log would then write more data.
-const FILL_BYTES: usize = 4_096;
+pub(super) const FILL_BYTES: usize = 4_096;
 /// Prefilling flushes after this many bytes, so that a flush of the log never waits behind a large write.
 const FILL_UNSYNCED_BYTES: u32 = 256 * 1024;
 /// With fewer free bytes on disk, the log creates no optional files and keeps at most one spare segment file.
@@ -47,7 +49,7 @@ impl Spares {
     pub(in crate::log) fn recycle<D: Disk>(&self, disk: &D, first_segment: u64) -> io::Result<()> {
         let spares_max = if has_free_space(disk) { SPARES_MAX } else { 1 };
         for segment in segments(disk)?.into_iter().filter(|segment| *segment < first_segment) {
-            if self.0.lock().len() < spares_max {
+            if disk.size(&path(segment))? <= SPARE_BYTES_MAX && self.0.lock().len() < spares_max {
                 let spare = format!("{DIRECTORY}/{SPARE_PREFIX}{segment:010}");
                 disk.rename(&path(segment), &spare)?;
                 self.0.lock().push(spare);
@@ -128,10 +130,5 @@ impl SegmentWriter {
         file.sync()?;
         self.0 = Some((segment, file));
         Ok(opened)
-    }
-
-    /// Whether this process has written anything to a segment yet.
-    pub(in crate::log) const fn has_begun(&self) -> bool {
-        self.0.is_some()
     }
 }

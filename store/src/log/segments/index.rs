@@ -1,6 +1,6 @@
 //! An in-memory index that locates each log entry in the segments. It takes 24 bytes per entry.
 //!
-//! Invariant: the indexed entries are contiguous. Earlier entries are in the log database or purged.
+//! Invariant: the indexed entries are contiguous.
 
 use std::collections::VecDeque;
 use std::ops::{ControlFlow, Range};
@@ -8,7 +8,7 @@ use std::ops::{ControlFlow, Range};
 use tally::units;
 
 use super::path;
-use crate::engine::{Disk, Engine, Visit};
+use crate::engine::{Disk, Visit};
 use crate::error::StoreError;
 use crate::keys;
 
@@ -92,24 +92,19 @@ impl SegmentIndex {
 /// A range of entries that is fetched with one disk read.
 pub(in crate::log) struct DiskRead {
     pub(in crate::log) entries: Range<u64>,
-    /// The locations of the entries, all in one segment. Empty if the entries are in the log database.
+    /// The locations of the entries, all in one segment.
     locations: Vec<Location>,
 }
 
 impl DiskRead {
     /// Plans one disk read that begins at the first index in `entries`. The read may end before the range does.
-    pub(in crate::log) fn of(index: Option<&SegmentIndex>, entries: Range<u64>) -> Self {
-        let in_database =
-            |end: u64| Self { entries: entries.start..entries.end.min(end), locations: Vec::new() };
-        let Some((index, first)) = index.and_then(|index| Some((index, index.first()?))) else {
-            return in_database(u64::MAX);
-        };
-        let Some(begin) = index.place_of(entries.start) else {
-            return in_database(if entries.start < first { first } else { entries.start });
-        };
+    pub(in crate::log) fn of(index: &SegmentIndex, entries: Range<u64>) -> Self {
+        let begin = index.place_of(entries.start);
         let near = |found: &&Location| {
-            found.place.segment == begin.segment
-                && found.place.offset.saturating_sub(begin.offset) < READ_BYTES_MAX
+            begin.is_some_and(|begin| {
+                found.place.segment == begin.segment
+                    && found.place.offset.saturating_sub(begin.offset) < READ_BYTES_MAX
+            })
         };
         let wanted = index.count_before(entries.start)..index.count_before(entries.end.max(entries.start));
         let locations: Vec<Location> = index.locations.range(wanted).take_while(near).copied().collect();
@@ -118,16 +113,9 @@ impl DiskRead {
 
     /// Visits the key and value of each entry. A value that is truncated on disk is passed as empty, so that
     /// decoding it fails and names the entry.
-    pub(in crate::log) fn visit<E: Engine>(
-        &self,
-        database: &E,
-        disk: &E::Disk,
-        visit: Visit<'_>,
-    ) -> Result<(), StoreError> {
+    pub(in crate::log) fn visit<D: Disk>(&self, disk: &D, visit: Visit<'_>) -> Result<(), StoreError> {
         let (Some(first), Some(last)) = (self.locations.first(), self.locations.last()) else {
-            let lower = keys::entry(self.entries.start);
-            let upper = keys::entry(self.entries.end);
-            return Ok(database.scan(&lower, &upper, crate::engine::Direction::Forward, visit)?);
+            return Ok(());
         };
         let within = |found: &Location| {
             let begin =

@@ -1,20 +1,21 @@
-//! The segment files that hold the log from feature level 6 on. A flush writes the new entries as one group into
-//! preallocated space, and calls `fdatasync` once. Entries from before the first segment stay in the log database until
-//! they are purged.
+//! The segment files that hold the log. A flush writes the new entries as one group into preallocated space, and calls
+//! `fdatasync` once.
 //!
 //! Invariant: groups are numbered without gaps, and a group is written only after the previous one is durable. Each
 //! group repeats the vote and the log's positions, so a segment can be removed once none of its entries is needed.
 
 mod files;
+mod first;
 mod index;
 mod recovery;
 
 pub(super) use files::{SegmentWriter, Spares, has_free_space};
+pub(super) use first::FirstSegment;
 pub(super) use index::{DiskRead, Place, SegmentIndex};
 pub(super) use recovery::{RecoveredSegments, recover};
 
-use crate::codec::LogPositions;
-use crate::codec::group::{OpenGroup, SEQUENCE_BEFORE_FIRST, Salt};
+use crate::codec::group::{OpenGroup, Salt};
+use crate::codec::{LogPositions, Mark};
 pub(super) use crate::directory::SEGMENTS as DIRECTORY;
 use crate::entry::LogEntry;
 
@@ -28,8 +29,13 @@ pub(super) struct SealedGroup {
     pub(super) bytes: Vec<u8>,
     pub(super) sequence: u64,
     pub(super) positions: LogPositions,
-    /// If true, the log database holds only obsolete entries once this `SealedGroup` is durable.
-    pub(super) frees_database: bool,
+}
+
+impl SealedGroup {
+    /// What `SYNCED` records once this group is durable.
+    pub(super) const fn mark(&self) -> Mark {
+        Mark { generation: 0, sequence: self.sequence, vote: self.positions.vote, last: self.positions.last }
+    }
 }
 
 /// Collects appended entries into groups and assigns their positions in the segments. Does no disk I/O.
@@ -46,17 +52,16 @@ pub(super) struct Appender {
 }
 
 impl Appender {
-    /// Creates an appender that writes after the recovered data. If nothing was recovered, it starts at segment 1.
-    pub(super) fn new(
-        recovered: Option<RecoveredSegments>,
-        incarnation: [u8; 16],
-        segment_bytes: u32,
-    ) -> Self {
-        let first = || (SegmentIndex::default(), Place { segment: 1, offset: 0 }, SEQUENCE_BEFORE_FIRST);
-        let (index, end, sequence) =
-            recovered.map_or_else(first, |found| (found.index, found.end, found.sequence));
+    /// Creates an appender that writes after the recovered data.
+    pub(super) fn after(found: RecoveredSegments, incarnation: [u8; 16], segment_bytes: u32) -> Self {
         let segment_bytes = u64::from(segment_bytes);
-        let place = end.or_next_segment(segment_bytes);
+        let place = found.end.or_next_segment(segment_bytes);
+        Self { index: found.index, ..Self::at(place, found.sequence, incarnation, segment_bytes) }
+    }
+
+    /// Creates an appender without entries, whose first group lies at `place` and follows the group `sequence`.
+    fn at(place: Place, sequence: u64, incarnation: [u8; 16], segment_bytes: u64) -> Self {
+        let index = SegmentIndex::default();
         Self { index, group: OpenGroup::new(), place, flushed: place, sequence, incarnation, segment_bytes }
     }
 
@@ -80,11 +85,7 @@ impl Appender {
         let bytes =
             std::mem::replace(&mut self.group, OpenGroup::new()).seal(salt, self.sequence, &positions);
         self.place = place.after(bytes.len()).or_next_segment(self.segment_bytes);
-        let frees_database = positions.purged.is_some_and(|purged| match first {
-            Some(first) => first <= purged.next_index(),
-            None => positions.last == Some(purged),
-        });
-        SealedGroup { place, bytes, sequence: self.sequence, positions, frees_database }
+        SealedGroup { place, bytes, sequence: self.sequence, positions }
     }
 
     /// The paths of the segments that are on disk and still needed.

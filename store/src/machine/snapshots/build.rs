@@ -2,7 +2,7 @@
 
 use super::describe;
 use crate::directory::SNAPSHOTS;
-use crate::engine::{Disk, Engine, OpenMode, Purpose};
+use crate::engine::{Disk, Engine, OpenMode};
 use crate::entry::LogId;
 use crate::error::StoreError;
 use crate::machine::Machine;
@@ -44,7 +44,7 @@ impl<E: Engine> Machine<E> {
         self.flush()?;
         disk.checkpoint(&self.engine(), &state)?;
         // Entries may have been applied since the check above, so read the position from the checkpoint.
-        let meta = describe(&disk.open(&state, Purpose::State, OpenMode::ReadOnly)?, &self.identity())?;
+        let meta = describe(&disk.open(&state, OpenMode::ReadOnly)?, &self.identity())?;
         let mut files = Vec::new();
         for name in disk.list(&state).map_err(failed())? {
             if !is_info_log_or_lock(&name) {

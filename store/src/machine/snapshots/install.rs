@@ -3,7 +3,7 @@
 use super::receive::staged;
 use super::{STAGING, VerifiedSnapshot};
 use crate::directory::{next_state_directory, point_to};
-use crate::engine::{Disk, Engine, OpenMode, Purpose};
+use crate::engine::{Disk, Engine, OpenMode};
 use crate::error::StoreError;
 use crate::machine::{AppliedPosition, Machine};
 use crate::snapshot::path;
@@ -21,7 +21,7 @@ impl<E: Engine> Machine<E> {
         let directory = next_state_directory(&self.directory());
         disk.remove_tree(&directory).map_err(failed())?;
         disk.rename(&staged(&manifest.id), &directory).map_err(failed())?;
-        let engine = disk.open(&directory, Purpose::State, OpenMode::Open)?;
+        let engine = disk.open(&directory, OpenMode::Open)?;
         // The commit point: a restart finds the old state before this call, and the new state after it.
         point_to(disk, &directory).map_err(failed())?;
         let applied = self.replace(engine, directory)?;

@@ -11,7 +11,7 @@ use tally::units;
 
 use super::{STAGING, describe, history};
 use crate::directory::SNAPSHOTS;
-use crate::engine::{Batch, Disk, Engine, OpenMode, Purpose};
+use crate::engine::{Batch, Disk, Engine, OpenMode};
 use crate::error::StoreError;
 use crate::machine::{Machine, check_level, read_applied, read_sums, recompute};
 use crate::snapshot::{
@@ -187,7 +187,7 @@ impl<E: Engine> IncomingSnapshot<E> {
 
     fn verify_rows(&self) -> Result<(), StoreError> {
         let disk = self.machine.disk();
-        let engine = disk.open(&staged(&self.manifest.id), Purpose::State, OpenMode::ReadOnly)?;
+        let engine = disk.open(&staged(&self.manifest.id), OpenMode::ReadOnly)?;
         let found = describe(&engine, &self.machine.identity())?;
         if found != self.manifest.meta {
             return refused("its rows are of another state than its manifest says");
@@ -225,7 +225,7 @@ impl<E: Engine> IncomingSnapshot<E> {
         // that looks resumable but can never pass verification.
         let manifest = path(&[STAGING, &self.manifest.id, MANIFEST]);
         disk.remove_tree(&manifest).map_err(StoreError::file(format!("removing {manifest}")))?;
-        let engine = disk.open(&staged(&self.manifest.id), Purpose::State, OpenMode::Open)?;
+        let engine = disk.open(&staged(&self.manifest.id), OpenMode::Open)?;
         let mut batch = Batch::new();
         batch.put(keys::IDENTITY, codec::encode_identity(&self.machine.identity()));
         engine.write(&batch)?;
