@@ -1,8 +1,8 @@
 //! The feature level, which selects the active rules and formats.
 //!
 //! Invariant: the level is raised only when every member, including learners and edges, has just reported that its
-//! release supports the new level. Only the entry that founds the cluster skips this check, because no member has data
-//! to lose yet. The log never holds a command above the active level, because a member with an older release could not
+//! release supports the new level. Only the entry that founds the cluster and the raise to the [floor](crate::floor)
+//! skip this check. The log never holds a command above the active level, because a member with an older release could not
 //! read the command.
 
 use std::sync::Arc;

@@ -19,6 +19,7 @@ mod equality;
 mod error;
 mod executor;
 mod fitness;
+pub mod floor;
 mod followers;
 mod freshness;
 #[cfg(any(test, fuzzing))]

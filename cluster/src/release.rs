@@ -1,4 +1,4 @@
-//! Records each node's release in the replicated state, for later audits. Needs feature level 2.
+//! Records each node's release in the replicated state, for later audits.
 //!
 //! Invariant: a release is recorded once per node, after the node has caught up. A restart with the same release writes
 //! nothing. Edges never write.
@@ -14,22 +14,10 @@ use crate::local::LocalNode;
 use crate::propose::Proposals;
 use crate::runtime;
 
-/// The first feature level at which the cluster records which release a node runs.
-const LEVEL: u32 = 2;
-/// Retry interval while the feature level is below `LEVEL` or there is no leader.
+/// Retry interval while the cluster is below the floor or has no leader.
 const PAUSE: Duration = Duration::from_secs(5);
 /// The task that waits for this node to catch up checks for shutdown at this interval.
 const RECOVERY_ROUND: Duration = Duration::from_secs(5);
-
-/// How the recorded release compares with the running one.
-enum ReleaseRecord {
-    /// Releases cannot be recorded yet, because the cluster's feature level is too low.
-    Unsupported,
-    /// The recorded release is the one that is running.
-    Current,
-    /// The recorded release differs from the running one, or no release is recorded.
-    Outdated,
-}
 
 /// Starts the task that waits until this node has caught up, and then records its release.
 pub(crate) fn spawn<E: Engine>(node: Arc<LocalNode<E>>, proposals: Arc<Proposals<E>>) {
@@ -43,7 +31,7 @@ pub(crate) fn spawn<E: Engine>(node: Arc<LocalNode<E>>, proposals: Arc<Proposals
     });
 }
 
-/// Records this node's release as soon as the active feature level supports release records.
+/// Records this node's release as soon as the cluster serves.
 async fn record<E: Engine>(node: &LocalNode<E>, proposals: &Proposals<E>) {
     let release = &node.settings().release;
     if node.settings().edge {
@@ -54,10 +42,10 @@ async fn record<E: Engine>(node: &LocalNode<E>, proposals: &Proposals<E>) {
         return;
     }
     while !node.should_stop() {
-        match recorded(node) {
-            Ok(ReleaseRecord::Unsupported) => {}
-            Ok(ReleaseRecord::Current) => return,
-            Ok(ReleaseRecord::Outdated) => {
+        match is_recorded(node) {
+            Ok(true) => return,
+            Ok(false) if !node.has_reached_floor() => {}
+            Ok(false) => {
                 // A failure is only logged: the next iteration reads the state, and retries if needed.
                 let noted =
                     proposals.system(Command::NoteStart { node: node.id(), release: release.clone() }).await;
@@ -71,13 +59,6 @@ async fn record<E: Engine>(node: &LocalNode<E>, proposals: &Proposals<E>) {
     }
 }
 
-/// Compares the recorded release with the running one.
-fn recorded<E: Engine>(node: &LocalNode<E>) -> Result<ReleaseRecord, StoreError> {
-    let view = node.view();
-    if view.ledger()?.level < LEVEL {
-        return Ok(ReleaseRecord::Unsupported);
-    }
-    let known = view.node_release(node.id())?;
-    let same = known.is_some_and(|known| known.release == node.settings().release);
-    Ok(if same { ReleaseRecord::Current } else { ReleaseRecord::Outdated })
+fn is_recorded<E: Engine>(node: &LocalNode<E>) -> Result<bool, StoreError> {
+    Ok(node.view().node_release(node.id())?.is_some_and(|known| known.release == node.settings().release))
 }

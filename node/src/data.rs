@@ -12,6 +12,8 @@ use node_setup::{stderr, text};
 use node_tools::data::refused;
 use store::{ExpectedIdentity, Log, Machine, Options, RocksDisk, RocksEngine, StoreError};
 
+use crate::peers::PeerDialer;
+
 /// Fails if the data directory is empty, for example because its disk is not mounted.
 pub(crate) fn present(directory: &Path) -> Result<(), Obstacle> {
     let shown = directory.display();
@@ -22,6 +24,23 @@ pub(crate) fn present(directory: &Path) -> Result<(), Obstacle> {
         ))));
     }
     Ok(())
+}
+
+/// Fails if the cluster is below the floor and a member runs a release that cannot reach it. Changes nothing, so that
+/// the node's earlier release can go on with the data.
+pub(crate) async fn check_members(
+    directory: &Path,
+    dialer: impl FnOnce() -> PeerDialer,
+) -> Result<(), Failure> {
+    // Opening the data reports what is wrong with it.
+    let Ok(Some((identity, membership))) = store::members_below_floor(&RocksDisk::new(directory)) else {
+        return Ok(());
+    };
+    let checked = cluster::floor::check_members(identity, &membership, Arc::new(dialer())).await;
+    checked.map_err(|refusal| {
+        let refusal = refusal.text(node_setup::messages::language());
+        Failure::precondition(text!("{refusal}. Tidak ada yang diubah", "{refusal}. Nothing was changed"))
+    })
 }
 
 /// Opens the node's data. The data must belong to `name`, the node named in the certificate.

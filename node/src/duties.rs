@@ -19,7 +19,7 @@ use tally::ids::NodeId;
 use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
 use tally::region::RegionCode;
-use tally::sites::{SITES_LEVEL, SitesChange};
+use tally::sites::SitesChange;
 
 const FOUNDING_PAUSE: Duration = Duration::from_millis(200);
 /// Timeout of each `wait_ready` call during recovery. After a timeout, the node waits again.
@@ -121,12 +121,12 @@ pub(crate) async fn found_cluster(cluster: Cluster<RocksEngine>, plan: Founding,
     }
 }
 
-/// Writes the sites of `rakit init` or `rakit restore` to the log, as soon as the feature level allows that. Then
+/// Writes the sites of `rakit init` or `rakit restore` to the log, as soon as the cluster serves. Then
 /// removes them from the data directory.
 pub(crate) async fn record_sites(cluster: Cluster<RocksEngine>, first: FirstSites, data: PathBuf) {
     let reminders = Reminders::default();
     while cluster.failure().is_none() {
-        if cluster.view().ledger().is_ok_and(|ledger| ledger.level >= SITES_LEVEL) {
+        if cluster.has_reached_floor() {
             match record_sites_once(&cluster, &first).await {
                 Ok(()) => {
                     if let Err(error) = sites::finished(&data) {
@@ -170,9 +170,8 @@ async fn found_once(cluster: &Cluster<RocksEngine>, plan: &Founding) -> Result<(
     if ledger.cluster == [0; 16] {
         // Raise the feature level within the founding log entry, so that a crash cannot leave the cluster at an
         // intermediate level.
-        let raises =
-            (2..=plan.level).map(|level| Item { request: None, command: Command::RaiseLevel { level } });
-        let founded = cluster.initialize(voters(plan), plan.name.clone(), raises.collect()).await;
+        let raises = cluster::floor::raises(1, plan.level);
+        let founded = cluster.initialize(voters(plan), plan.name.clone(), raises).await;
         founded.map_err(|error| error.to_string())?;
     }
     let read = cluster.read(cluster::ReadMode::Linearizable, None).await;

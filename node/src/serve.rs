@@ -3,6 +3,7 @@
 //! Invariant: settings, certificates, ports and data are checked before the node takes part in the cluster, and a
 //! failed check changes nothing. Startup waits for transient conditions to clear.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use node_setup::failure::{Failure, Obstacle};
@@ -15,6 +16,7 @@ use node_tools::cli::serve::Arguments;
 use crate::compose::{self, RunningNode, Runtimes};
 use crate::inherited::InheritedSockets;
 use crate::listeners::NodeSockets;
+use crate::peers::PeerDialer;
 use crate::telemetry::{self, LogControl};
 use crate::waiting::{Halt, Waiter};
 use crate::{data, descriptors, duties, panics, supervisor};
@@ -97,7 +99,11 @@ fn start(
             // ready until this thread ends.
             drop(std::thread::Builder::new().name("rakit-entry".into()).spawn(api_site::web::entry::prepare));
         }
-        let data = waiter.until(|| data::open(&settings.node.data, name))?;
+        let data = waiter.until(|| {
+            let dialer = || PeerDialer::new(Arc::clone(&tls)).with_overrides(&settings.listeners.peer);
+            runtimes.main().block_on(data::check_members(&settings.node.data, dialer))?;
+            data::open(&settings.node.data, name)
+        })?;
         Ok::<_, Halt>(compose::start(settings, &tls, log, data, bound, runtimes)?)
     })?;
     joining::forget(settings);

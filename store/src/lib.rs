@@ -25,6 +25,7 @@ mod lifecycle;
 pub mod log;
 pub mod machine;
 mod options;
+mod preview;
 mod records;
 mod reserve;
 pub mod restore;
@@ -54,4 +55,5 @@ pub use machine::{
     StateSums, Sums, SumsPoint, VerifiedSnapshot, View, bucket_name, differing_parts,
 };
 pub use options::{Options, StateMemory, exit_after_disk_failure};
+pub use preview::members_below_floor;
 pub use snapshot::{Manifest, ManifestFile, SnapshotHandle, SnapshotMeta};

@@ -40,7 +40,7 @@ use crate::server::snapshot::SnapshotReceiver;
 use crate::skew::ClockSkew;
 use crate::timekeeper::Timekeeper;
 use crate::watchdog::Watchdog;
-use crate::{release, sweeper};
+use crate::{floor, release, sweeper};
 
 /// The state that openraft's network adapter shares with the node's components. It is created before Raft starts.
 pub(super) struct Replication {
@@ -208,6 +208,7 @@ impl<E: Engine> Features<E> {
         );
         let state = (monitor(), self.greetings.clone(), self.skew.clone());
         supervise("peers", state, |(monitor, greetings, skew)| monitor.watch_peers(greetings, skew));
+        floor::spawn(node.clone(), proposals.clone());
         release::spawn(node.clone(), proposals.clone());
         self.attachments.spawn();
         supervise("disk", (monitor(), self.disk.clone()), |(monitor, disk)| monitor.watch_disk(disk));

@@ -83,7 +83,7 @@ impl<E: Engine> Cluster<E> {
         self.features().node.sites()
     }
 
-    /// Changes the sites of members, or the sites that should lead. Needs feature level 10.
+    /// Changes the sites of members, or the sites that should lead.
     pub async fn set_sites(&self, change: SitesChange) -> Result<(), OperateError> {
         let Features { raft, reads, proposals, .. } = self.features();
         membership::sites::set(raft, reads, proposals, change).await

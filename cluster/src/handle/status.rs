@@ -61,6 +61,11 @@ impl<E: Engine> Cluster<E> {
         self.features().node.machine().quarantine()
     }
 
+    /// Whether this node's state is at a feature level that this release serves. Once true, it stays true.
+    pub fn has_reached_floor(&self) -> bool {
+        self.features().node.has_reached_floor()
+    }
+
     pub fn voter_count(&self) -> usize {
         voters(self.features().node.metrics().membership_config.membership()).len()
     }

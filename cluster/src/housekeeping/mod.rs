@@ -14,7 +14,6 @@ use futures_util::future::select;
 use openraft::type_config::TypeConfigExt as _;
 use parking_lot::Mutex;
 use store::Engine;
-use tally::query::StateQueries as _;
 
 use self::retention::Marks;
 use crate::adapter::RaftHandle;
@@ -163,7 +162,7 @@ impl<E: Engine> Housekeeping<E> {
         let machine = self.node.machine().clone();
         if let Ok(Err(error)) = TypeConfig::spawn_blocking(move || machine.flush()).await {
             tracing::error!(%error, "the state could not be flushed");
-            self.node.set_failed_flush(format!("{error}; check the disk before starting this node again"));
+            self.node.fail(format!("{error}; check the disk before starting this node again"));
         }
     }
 

@@ -1,4 +1,4 @@
-//! Whether this node has recovered, is stopping or has failed.
+//! Whether this node has recovered, has reached the lowest feature level that it serves, is stopping or has failed.
 //!
 //! Invariant: each of these conditions is permanent once it holds.
 
@@ -20,8 +20,9 @@ const FAILURE_INTERVAL: Duration = Duration::from_millis(250);
 pub(super) struct Lifecycle {
     recovered: AtomicBool,
     stopping: AtomicBool,
-    /// Set when a flush of the state or of a received snapshot failed.
-    failed_flush: OnceLock<String>,
+    reached_floor: AtomicBool,
+    /// Set by [`LocalNode::fail`].
+    failure: OnceLock<String>,
     /// Why Raft has stopped, once it has.
     end: watch::Sender<Option<String>>,
 }
@@ -41,9 +42,23 @@ impl<E: Engine> LocalNode<E> {
         self.lifecycle.recovered.load(Ordering::Relaxed)
     }
 
+    /// The feature level of the applied state; 0 before the cluster is founded, or if the state is unreadable.
+    pub(crate) fn level(&self) -> u32 {
+        tally::query::StateQueries::ledger(&self.view()).map_or(0, |ledger| ledger.level)
+    }
+
+    /// Whether the applied state is at [`tally::LEVEL_FLOOR`] or above.
+    pub(crate) fn has_reached_floor(&self) -> bool {
+        let reached = &self.lifecycle.reached_floor;
+        if !reached.load(Ordering::Acquire) && self.level() >= tally::LEVEL_FLOOR {
+            reached.store(true, Ordering::Release);
+        }
+        reached.load(Ordering::Acquire)
+    }
+
     /// Returns the reason if this node has failed permanently.
     pub(crate) fn failure(&self) -> Option<String> {
-        if let Some(reason) = self.machine.fence().or(self.lifecycle.failed_flush.get().map(String::as_str)) {
+        if let Some(reason) = self.machine.fence().or(self.lifecycle.failure.get().map(String::as_str)) {
             return Some(reason.to_owned());
         }
         if let Some(failure) = self.machine.failed_flush() {
@@ -120,15 +135,15 @@ impl<E: Engine> LocalNode<E> {
         self.lifecycle.stopping.store(true, Ordering::Relaxed);
     }
 
-    /// Marks this node as failed because its disk failed a flush. Only the first reason is kept.
-    pub(crate) fn set_failed_flush(&self, reason: String) {
-        self.lifecycle.failed_flush.get_or_init(|| reason);
+    /// Marks this node as failed, so that it stops. Only the first reason is kept.
+    pub(crate) fn fail(&self, reason: String) {
+        self.lifecycle.failure.get_or_init(|| reason);
     }
 
     /// Marks this node as failed if `error` is one after which it must not continue.
     pub(crate) fn note_failure(&self, error: &StoreError) {
         if matches!(error, StoreError::FlushFailed { .. }) {
-            self.set_failed_flush(error.to_string());
+            self.fail(error.to_string());
         } else if matches!(error, StoreError::HistoryDiffers { .. }) {
             self.machine.set_fence(&error.to_string());
         }

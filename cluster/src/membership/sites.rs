@@ -7,7 +7,7 @@ use std::sync::Arc;
 use store::Engine;
 use tally::command::Command;
 use tally::query::StateQueries as _;
-use tally::sites::{SITES_LEVEL, SitesChange};
+use tally::sites::SitesChange;
 
 use crate::adapter::RaftHandle;
 use crate::error::OperateError;
@@ -25,9 +25,6 @@ pub(crate) async fn set<E: Engine>(
 ) -> Result<(), OperateError> {
     let view = reads.read(ReadMode::Linearizable, None).await;
     let view = view.map_err(|error| OperateError::Unavailable(texts::verbatim(error)))?;
-    if view.ledger().map_err(OperateError::failed)?.level < SITES_LEVEL {
-        return Err(OperateError::Precondition(texts::sites_need_level(SITES_LEVEL)));
-    }
     let sites = view.sites().map_err(OperateError::failed)?;
     // Read the members after the sites, and not from the metrics. Otherwise a new member could pass for a former one.
     let stored = raft.with_raft_state(|state| Arc::clone(state.membership_state.effective())).await;

@@ -67,7 +67,7 @@ impl<E: Engine> WriteChecks<E> {
         // Fast path: accept the proposal if it needs only the oldest feature level, which every release can read.
         refused_for_level(self.node.machine().levels().oldest, proposal)?;
         // The feature level never decreases. So if the local state's level is high enough, skip the linearizable read.
-        refused_for_level(self.node.view().ledger().map_or(0, |ledger| ledger.level), proposal)?;
+        refused_for_level(self.node.level(), proposal)?;
         // Read the feature level linearizably. A higher level may be committed but not yet applied on this node.
         let view = self.reads.read(ReadMode::Linearizable, None);
         let Ok(Ok(view)) = runtime::timeout(runtime::remaining(deadline), view).await else {

@@ -22,11 +22,9 @@ async fn apart(round_trip: Duration) -> World<MemoryDisk> {
     for id in [1, 2, 3] {
         world.start(Settings { timers: Timers::LAN, apply_inline: true, ..settings(id) }).await;
     }
-    world.node(1).initialize([1, 2, 3].map(member).into(), "Uji".into(), Vec::new()).await.unwrap();
+    let raises = crate::floor::raises(1, tally::LEVEL_NEWEST);
+    world.node(1).initialize([1, 2, 3].map(member).into(), "Uji".into(), raises).await.unwrap();
     world.all_applied().await;
-    for level in 2..=tally::Levels::KNOWN.newest {
-        world.node(world.leader().await).raise_level(level).await.unwrap();
-    }
     runtime::sleep(Duration::from_secs(10)).await;
     assert!(world.all().iter().all(|node| node.timers() != Timers::LAN));
     world

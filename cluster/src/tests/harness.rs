@@ -219,7 +219,11 @@ impl<D: Disk> World<D> {
         }
         let members = world.disks.keys().map(|id| member(*id)).collect();
         let first = *world.disks.keys().next().unwrap();
-        world.node(first).initialize(members, "Uji".into(), Vec::new()).await.unwrap();
+        world
+            .node(first)
+            .initialize(members, "Uji".into(), crate::floor::raises(1, tally::LEVEL_NEWEST))
+            .await
+            .unwrap();
         // Wait for all nodes: a follower may know the leader from a heartbeat but still lack the membership.
         world.all_applied().await;
         world
@@ -279,12 +283,16 @@ impl<D: Disk> World<D> {
                 }
             });
         }
-        let from = PeerIdentity { cluster: settings.cluster, node: settings.node, edge: settings.edge };
-        let dial = Arc::new(Pipes { hub: Arc::clone(&self.hub), from });
+        let dial = self.dialer(&settings);
         let id = settings.node;
         let cluster = Cluster::start(settings, stores.0, stores.1, dial).await?;
         self.hub.running.lock().insert(id, cluster.clone());
         Ok(cluster)
+    }
+
+    pub(super) fn dialer(&self, settings: &Settings) -> Arc<dyn Dial> {
+        let from = PeerIdentity { cluster: settings.cluster, node: settings.node, edge: settings.edge };
+        Arc::new(Pipes { hub: Arc::clone(&self.hub), from })
     }
 
     /// Outbound connections for a fake peer, which sends `myself` as its identity header and presents `certificate`.

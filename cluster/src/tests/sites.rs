@@ -2,7 +2,7 @@
 
 use store::MemoryDisk;
 use tally::ids::NodeId;
-use tally::sites::{SITES_LEVEL, SitesChange};
+use tally::sites::SitesChange;
 
 use super::harness::{World, assert_refused, member, settings, until, write};
 use crate::fitness::Obstacle;
@@ -19,10 +19,6 @@ fn prefer(sites: &[&str]) -> SitesChange {
 async fn three_sites() -> World<MemoryDisk> {
     let world = World::of(3).await;
     let node = world.node(world.leader().await);
-    assert_refused(node.set_sites(place(1, "a")).await, "feature level 10");
-    for level in 2..=SITES_LEVEL {
-        node.raise_level(level).await.unwrap();
-    }
     for (id, site) in [(1, "a"), (2, "b"), (3, "c")] {
         world.node(id).set_sites(place(id, site)).await.unwrap();
     }

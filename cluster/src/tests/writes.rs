@@ -42,28 +42,8 @@ async fn request_key_is_idempotent_across_failover() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn in_flight_writes_survive_leader_failure() {
-    survive_the_leader(World::of(3).await).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn writes_forwarded_over_stream_survive_leader_failure() {
-    survive_the_leader(at_newest_level().await).await;
-}
-
-/// Three nodes at the newest feature level. They forward writes over a stream and store their logs in segment files.
-async fn at_newest_level() -> World<MemoryDisk> {
-    let world = World::of(3).await;
-    let leader = world.node(world.leader().await);
-    for level in 2..=tally::LEVEL_NEWEST {
-        leader.raise_level(level).await.unwrap();
-    }
-    world
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_writes_share_fsyncs() {
-    let world = at_newest_level().await;
+    let world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let follower = world.node(world.follower().await);
     let before = leader.log().statistics().fsyncs;
@@ -78,7 +58,9 @@ async fn concurrent_writes_share_fsyncs() {
     world.agree().await;
 }
 
-async fn survive_the_leader(world: World<MemoryDisk>) {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn in_flight_writes_survive_leader_failure() {
+    let world = World::of(3).await;
     let leader = world.leader().await;
     let follower = world.node(world.follower().await);
     let items: Vec<Item> = (0..200).map(|_| world.item()).collect();

@@ -1,8 +1,7 @@
 //! Implements the traits (ports) of the `api` crate on top of the cluster and the store.
 //!
-//! Invariant: each error maps to the `api` error that indicates what the caller should do next. The rules of the count
-//! stay in `tally`, with one exception: a form that an older leader could not decode is refused here by feature level,
-//! before it is proposed (`Gateway::above_level`).
+//! Invariant: each error maps to the `api` error that indicates what the caller should do next. No request reads or
+//! writes a state below [`tally::LEVEL_FLOOR`], so no handler needs to know the lower feature levels.
 
 mod backups;
 mod followed;
@@ -28,11 +27,10 @@ use futures_util::future::BoxFuture;
 use node_setup::settings::Settings;
 use node_setup::tls::live::LiveTls;
 use store::RocksEngine;
-use tally::command::{Command, Item, Principal};
+use tally::command::{Item, Principal};
 use tally::ids::LogTime;
-use tally::outcome::{Answer, Outcome, Refusal};
+use tally::outcome::Answer;
 use tally::query::StateQueries as _;
-use tally::station::{CountKind, UNMARKED_LEVEL};
 use tokio::sync::watch;
 use view::NodeView;
 
@@ -119,6 +117,14 @@ impl Gateway {
         Arc::clone(self.publisher.get_or_init(|| Publisher::new(Arc::new(self.clone()))))
     }
 
+    fn pin(&self) -> Result<Arc<dyn StateView>, ReadError> {
+        if self.cluster.has_reached_floor() {
+            Ok(Arc::new(NodeView::pin(self)))
+        } else {
+            Err(ReadError::Stale)
+        }
+    }
+
     fn is_demo(&self) -> bool {
         let read = || {
             let ledger = self.cluster.view().ledger().ok().filter(|ledger| ledger.level > 0)?;
@@ -162,8 +168,7 @@ impl Queries for Gateway {
             })?;
             // The view is taken after the consistency check above, so it is at least as new as the state that was
             // checked.
-            let view: Arc<dyn StateView> = Arc::new(NodeView::pin(self));
-            Ok(view)
+            self.pin()
         })
     }
 
@@ -174,11 +179,13 @@ impl Queries for Gateway {
         if !self.cluster.is_member() {
             return Err(ReadError::Stale);
         }
-        Ok(Arc::new(NodeView::pin(self)))
+        self.pin()
     }
 
     fn withheld(&self) -> bool {
-        self.cluster.machine().is_quarantined() || !self.cluster.is_member()
+        self.cluster.machine().is_quarantined()
+            || !self.cluster.is_member()
+            || !self.cluster.has_reached_floor()
     }
 
     fn freshness(&self) -> Freshness {
@@ -221,35 +228,13 @@ impl Commands for Gateway {
         items: Vec<Item>,
     ) -> BoxFuture<'_, Vec<Result<Answer, SubmitError>>> {
         Box::pin(async move {
-            let refusals: Vec<Option<Answer>> = items.iter().map(|item| self.above_level(item)).collect();
-            let known = items.into_iter().zip(&refusals).filter(|(_, refusal)| refusal.is_none());
-            let known: Vec<Item> = known.map(|(item, _)| item).collect();
-            let checked = self.attachments.hold(&known).await;
-            let answers = if known.is_empty() {
-                Vec::new()
-            } else {
-                self.cluster.propose_checked(principal, known, &checked).await
-            };
-            let mut answers = answers.into_iter().map(|answer| answer.map_err(submit_error));
-            refusals.into_iter().filter_map(|refusal| refusal.map(Ok).or_else(|| answers.next())).collect()
+            if !self.cluster.has_reached_floor() {
+                return vec![Err(SubmitError::NoLeader); items.len()];
+            }
+            let checked = self.attachments.hold(&items).await;
+            let answers = self.cluster.propose_checked(principal, items, &checked).await;
+            answers.into_iter().map(|answer| answer.map_err(submit_error)).collect()
         })
-    }
-}
-
-impl Gateway {
-    /// Refuses a form with a lone total or `CountKind::Unmarked` while the feature level is too low for it. A leader on
-    /// an older release could not decode the form, and all other forms forwarded in the same frame would fail too.
-    fn above_level(&self, item: &Item) -> Option<Answer> {
-        let Command::OnForm { step, .. } = &item.command else { return None };
-        let needed = if step.has_lone_total() {
-            tally::form::LONE_TOTAL_LEVEL
-        } else {
-            step.submission().filter(|submission| submission.count_kind == CountKind::Unmarked)?;
-            UNMARKED_LEVEL
-        };
-        let level = self.cluster.view().ledger().ok()?.level;
-        let outcome = Outcome::Refused(Refusal::LevelTooLow { level });
-        (level < needed).then_some(Answer { outcome, replay: false })
     }
 }
 

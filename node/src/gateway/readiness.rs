@@ -58,6 +58,13 @@ impl Gateway {
         HealthCheck { name: "equality", failure }
     }
 
+    /// Fails while a founded cluster is below the lowest feature level that this release serves.
+    fn level(&self) -> HealthCheck {
+        let level = self.cluster.view().ledger().map_or(0, |ledger| ledger.level);
+        let is_below = (1..tally::LEVEL_FLOOR).contains(&level);
+        Self::check("level", !is_below, || texts::level_below_floor(level, tally::LEVEL_FLOOR))
+    }
+
     fn not_failed(&self, name: &'static str) -> HealthCheck {
         HealthCheck { name, failure: self.cluster.failure().map(texts::verbatim) }
     }
@@ -69,6 +76,7 @@ impl Gateway {
             self.not_draining(),
             self.membership(),
             self.not_quarantined(),
+            self.level(),
             self.not_failed("state"),
             Self::check("pages", published, texts::node_without_pages),
         ]
@@ -85,6 +93,7 @@ impl Gateway {
             self.not_draining(),
             self.membership(),
             self.not_quarantined(),
+            self.level(),
             Self::check("founded", !unfounded, texts::node_not_founded),
             Self::check("recovered", self.cluster.is_recovered(), texts::node_not_recovered),
             Self::check("leader", u64::try_from(age_ms).is_ok_and(|age_ms| age_ms <= age_ms_max), || {

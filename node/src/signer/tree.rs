@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use api_reads::ports::OperationError;
 use cluster::Role;
 use store::StoreError;
-use tally::log::{CheckpointKind, LOG_LEVEL, LogCommand};
+use tally::log::{CheckpointKind, LogCommand};
 use tally::query::StateQueries as _;
 use tokio::task::spawn_blocking;
 
@@ -30,7 +30,7 @@ impl Signer {
         let (mut progress, mut timer) = (Progress::default(), PollTimer::new(self.cluster.applied()));
         while self.cluster.failure().is_none() {
             let mut command = None;
-            if self.cluster.view().ledger().is_ok_and(|ledger| ledger.level >= LOG_LEVEL) && self.is_sound() {
+            if self.cluster.has_reached_floor() && self.is_sound() {
                 let signer = Arc::clone(&self);
                 let work = super::run_blocking(move || (signer.next_command(&mut progress), progress));
                 let Some((next, after)) = work.await else { return };

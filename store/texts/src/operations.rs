@@ -119,6 +119,12 @@ catalog! {
         "no voter is at site {site}; see the sites with `rakit node list`";
 
     // Messages about feature levels
+    member_too_old(node, release):
+        "simpul {node} menjalankan rilis {release}; perbarui lewat 0.5.0, atau hentikan semua simpul dahulu",
+        "node {node} runs release {release}; upgrade through 0.5.0, or stop all nodes first";
+    level_below_floor(level, floor):
+        "tingkat fitur klaster {level}, rilis ini melayani mulai {floor}; tingkatnya naik sendiri begitu semua simpul yang hidup menjalankan rilis ini",
+        "the cluster is at feature level {level}, this release serves from {floor} on; the level rises by itself once all running nodes have this release";
     release_unsupported(node, oldest, newest, level):
         "rilis simpul {node} mengenal tingkat {oldest} sampai {newest}, klaster di tingkat {level}; jalankan dahulu rilis simpul lain di sana",
         "node {node} runs a release that supports levels {oldest} to {newest}, the cluster is at {level}; start the release of the others there first";
