@@ -55,7 +55,7 @@ const ROUND_TRIPS: &[(Kind, RoundTrip)] = round_trips! {
     ForwardResponses: |frame| forward::decode_group(Kind::ForwardResponses, frame)
         => |value: Vec<_>| forward::encode_group(Kind::ForwardResponses, &value);
     ChangeRequest: change::decode_request => |value| change::encode_request(&value);
-    ChangeResponse: change::decode_response => |value| change::encode_response(&value, true);
+    ChangeResponse: change::decode_response => |value| change::encode_response(&value);
 };
 
 fn forwarded((principal, items): (tally::command::Principal, Vec<tally::command::Item>)) -> Bytes {

@@ -146,10 +146,6 @@ pub const APPENDS_IN_FLIGHT_MAX: usize = 4;
 pub const FRAMES_IN_FLIGHT_MAX: usize = 256;
 /// Maximum time that a proposal waits for the previous group and the commit delay, in milliseconds.
 pub const GROUP_WAIT_MS_MAX: u64 = 10;
-/// From this feature level on, every leader works on [`FRAMES_IN_FLIGHT_MAX`] groups of forwarded writes at once.
-pub const FORWARD_WINDOW_LEVEL: u32 = 10;
-/// From this feature level on, followers forward writes over one stream.
-pub const FORWARD_STREAM_LEVEL: u32 = 6;
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;
 /// Largest frame that a peer may send, in bytes. It fits a full append plus one entry of the maximum size, with a
 /// margin.

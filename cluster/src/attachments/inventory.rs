@@ -52,7 +52,7 @@ pub struct LostAttachmentPage {
 
 impl<E: Engine> Attachments<E> {
     /// Asks a member how many attachments it lacks, see [`Self::lacking`]. Attachments that no live member stores are
-    /// ignored. Also fails if the member is silent, or runs a release before 0.4.0.
+    /// ignored. Also fails if the member is silent.
     pub(crate) async fn lacking_on(
         &self,
         member: NodeId,

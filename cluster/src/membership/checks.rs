@@ -80,7 +80,7 @@ impl<E: Engine> Membership<E> {
         loop {
             let lacking = match self.attachments.lacking_on(id, index).await {
                 Ok(lacking) => lacking,
-                // It is silent, it runs an older release, or too many attachments are lost.
+                // It is silent, or too many attachments are lost.
                 Err(error) => {
                     if self.node.reminders().due((id, "scan")) {
                         tracing::warn!(%error, peer = id.0, "a member cannot count its missing attachments; the leader scans all of them");

@@ -3,15 +3,11 @@
 //! Invariant: items travel without a timestamp, and the receiver never forwards them again. A lost response means that
 //! the outcome is unknown, never that nothing was written.
 
-use std::sync::atomic::Ordering;
-use std::time::Duration;
-
 use futures_util::future::{Either, select};
 use openraft::async_runtime::watch::WatchReceiver as _;
 use store::Engine;
 use tally::command::Proposal;
 use tally::ids::NodeId;
-use tally::query::StateQueries as _;
 use tracing::Instrument as _;
 
 use super::Proposals;
@@ -19,14 +15,8 @@ use super::attempt::Attempt;
 use crate::dial::Purpose;
 use crate::error::ProposeError;
 use crate::rpc::connection::PeerError;
-use crate::rpc::forwarding::Grouping;
-use crate::rpc::route::Route;
 use crate::rpc::wire;
 use crate::runtime::{self, Instant};
-use crate::settings::{FORWARD_STREAM_LEVEL, FORWARD_WINDOW_LEVEL, FRAMES_IN_FLIGHT_MAX, GROUP_WAIT_MS_MAX};
-
-/// A leader on Rakit 0.4.0 works on four groups at once. More groups would be smaller, and wait there.
-const OLD_GROUPING: Grouping = Grouping { wait: Duration::from_millis(GROUP_WAIT_MS_MAX), groups_max: 4 };
 
 impl<E: Engine> Proposals<E> {
     /// Sends a proposal to the leader. Gives up as soon as another leader is known, because the old leader may be
@@ -51,17 +41,7 @@ impl<E: Engine> Proposals<E> {
         let link = self.node.peers().link(&member, Purpose::Forward);
         let frame = wire::forward::encode_request(proposal);
         let timeout = runtime::remaining(deadline);
-        let level = self.level();
-        let call = if level >= FORWARD_STREAM_LEVEL {
-            let grouping = if level >= FORWARD_WINDOW_LEVEL {
-                Grouping { wait: self.group_wait(leader), groups_max: FRAMES_IN_FLIGHT_MAX }
-            } else {
-                OLD_GROUPING
-            };
-            Either::Left(self.forwarding.call(&link, frame, grouping, timeout))
-        } else {
-            Either::Right(Box::pin(link.call(Route::Forward, frame, timeout)))
-        };
+        let call = self.forwarding.call(&link, frame, self.group_wait(leader), timeout);
         let call = std::pin::pin!(call.instrument(tracing::debug_span!("forward", leader = leader.0)));
         let leader_changed = std::pin::pin!(self.leader_changed(leader));
         let answer = match select(call, leader_changed).await {
@@ -84,17 +64,6 @@ impl<E: Engine> Proposals<E> {
             }
             Err(_) => Attempt::Unknown,
         }
-    }
-
-    /// The feature level, as far as it matters for forwarding. The highest one is cached, because the level never goes
-    /// down.
-    fn level(&self) -> u32 {
-        if self.has_forward_window.load(Ordering::Relaxed) {
-            return FORWARD_WINDOW_LEVEL;
-        }
-        let level = self.node.view().ledger().map_or(0, |ledger| ledger.level);
-        self.has_forward_window.store(level >= FORWARD_WINDOW_LEVEL, Ordering::Relaxed);
-        level
     }
 
     /// Resolves when another node is known to lead.

@@ -12,7 +12,6 @@ mod gather;
 mod size;
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
@@ -48,8 +47,6 @@ type Results = Vec<Result<Answer, ProposeError>>;
 pub(crate) struct Proposals<E: Engine> {
     gatherer: Gatherer,
     forwarding: Forwarding,
-    /// Set once the feature level allows many groups of forwarded writes in flight.
-    has_forward_window: AtomicBool,
     node: Arc<LocalNode<E>>,
     admission: Arc<Admission>,
     checks: WriteChecks<E>,
@@ -67,16 +64,7 @@ impl<E: Engine> Proposals<E> {
         attachments: Arc<Attachments<E>>,
     ) -> Self {
         let gatherer = Gatherer::start(raft, node.applied());
-        Self {
-            gatherer,
-            forwarding: Forwarding::default(),
-            has_forward_window: AtomicBool::new(false),
-            node,
-            admission,
-            checks,
-            skew,
-            attachments,
-        }
+        Self { gatherer, forwarding: Forwarding::default(), node, admission, checks, skew, attachments }
     }
 
     /// Proposes items in order on behalf of `principal`, through the current leader, and returns one result per item.

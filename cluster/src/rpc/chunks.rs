@@ -20,8 +20,6 @@ use crate::settings::SNAPSHOT_CHUNK_BYTES;
 
 /// Time limit for each step of a transfer, except the last. The transfer then resumes with a new offer.
 pub(crate) const CHUNK_DEADLINE: Duration = Duration::from_secs(10);
-/// A release that supports this feature level accepts a stream of chunks, whichever level is in force.
-const STREAM_LEVEL: u32 = 10;
 /// The first and smallest window, and the smallest chunk.
 const WINDOW_BYTES_MIN: usize = 16 * 1024;
 /// Enough for the rate limit of a transfer at a round trip of 125 ms.
@@ -32,10 +30,9 @@ const CHUNKS_MIN: usize = 4;
 const _: () = assert!(2 * WINDOW_BYTES_MAX <= WINDOW_BYTES as usize);
 
 pub(super) struct ChunkSender<'a> {
-    link: &'a Link,
     transfer: &'a mut Transfer,
-    /// `None` if the receiver's release takes only one chunk at a time.
-    stream: Option<(mpsc::Sender<Bytes>, Frames)>,
+    frames: mpsc::Sender<Bytes>,
+    answers: Frames,
     window: Window,
     /// Size and sending time of each unacknowledged chunk.
     in_flight: VecDeque<(usize, Instant)>,
@@ -43,22 +40,17 @@ pub(super) struct ChunkSender<'a> {
 }
 
 impl<'a> ChunkSender<'a> {
-    /// Prepares to send `left_bytes` to a receiver that has accepted the offer, and supports levels up to `level_newest`.
+    /// Prepares to send `left_bytes` to a receiver that has accepted the offer.
     pub(super) async fn open(
-        link: &'a Link,
+        link: &Link,
         transfer: &'a mut Transfer,
-        level_newest: u32,
         round_trip: Duration,
         left_bytes: u64,
     ) -> Result<Self, PeerError> {
-        let streams = level_newest >= STREAM_LEVEL;
-        let mut stream = None;
-        if streams {
-            let (frames, queued) = mpsc::channel(1);
-            stream = Some((frames, link.open(Route::SnapshotStream, queued, CHUNK_DEADLINE).await?));
-        }
-        let window = Window { bytes: WINDOW_BYTES_MIN, round_trip, streams };
-        Ok(Self { link, transfer, stream, window, in_flight: VecDeque::new(), left_bytes })
+        let (frames, queued) = mpsc::channel(1);
+        let answers = link.open(Route::SnapshotStream, queued, CHUNK_DEADLINE).await?;
+        let window = Window { bytes: WINDOW_BYTES_MIN, round_trip };
+        Ok(Self { transfer, frames, answers, window, in_flight: VecDeque::new(), left_bytes })
     }
 
     /// The size limit of the next chunk.
@@ -70,12 +62,8 @@ impl<'a> ChunkSender<'a> {
     pub(super) async fn send(&mut self, chunk: &Chunk) -> Result<(), PeerError> {
         let frame = CHUNK.encode(chunk);
         self.in_flight.push_back((chunk.bytes.len(), runtime::now()));
-        if let Some((frames, _)) = &self.stream {
-            let sent = runtime::timeout(CHUNK_DEADLINE, frames.send(frame)).await;
-            sent.map_err(|_| PeerError::Timeout)?.map_err(|_| ended())?;
-        } else {
-            self.link.call(Route::SnapshotChunk, frame, CHUNK_DEADLINE).await?;
-        }
+        let sent = runtime::timeout(CHUNK_DEADLINE, self.frames.send(frame)).await;
+        sent.map_err(|_| PeerError::Timeout)?.map_err(|_| ended())?;
         while !self.window.has_capacity(self.in_flight.iter().map(|(bytes, _)| bytes).sum()) {
             self.acknowledge().await?;
         }
@@ -93,11 +81,9 @@ impl<'a> ChunkSender<'a> {
     /// Waits for the answer to the oldest chunk, and then for the rate limit.
     async fn acknowledge(&mut self) -> Result<(), PeerError> {
         let Some((bytes, sent_at)) = self.in_flight.pop_front() else { return Ok(()) };
-        if let Some((_, answers)) = &mut self.stream {
-            let answer =
-                runtime::timeout(CHUNK_DEADLINE, answers.next()).await.map_err(|_| PeerError::Timeout)?;
-            STATE.decode(answer.map_err(PeerError::broken)?.ok_or_else(ended)?).map_err(PeerError::broken)?;
-        }
+        let answer =
+            runtime::timeout(CHUNK_DEADLINE, self.answers.next()).await.map_err(|_| PeerError::Timeout)?;
+        STATE.decode(answer.map_err(PeerError::broken)?.ok_or_else(ended)?).map_err(PeerError::broken)?;
         self.window.adapt(bytes, runtime::since(sent_at));
         let bytes = units::to_u64(bytes);
         self.left_bytes = self.left_bytes.saturating_sub(bytes);
@@ -116,14 +102,11 @@ struct Window {
     bytes: usize,
     /// The shortest time to an answer.
     round_trip: Duration,
-    /// Without a stream, one chunk fills the window.
-    streams: bool,
 }
 
 impl Window {
     fn chunk_bytes(&self) -> usize {
-        let share = if self.streams { self.bytes / CHUNKS_MIN } else { self.bytes };
-        share.clamp(WINDOW_BYTES_MIN, SNAPSHOT_CHUNK_BYTES)
+        (self.bytes / CHUNKS_MIN).clamp(WINDOW_BYTES_MIN, SNAPSHOT_CHUNK_BYTES)
     }
 
     fn has_capacity(&self, in_flight_bytes: usize) -> bool {
@@ -134,13 +117,11 @@ impl Window {
     fn adapt(&mut self, chunk_bytes: usize, took: Duration) {
         self.round_trip = self.round_trip.min(took);
         let bytes = match Trend::of(took.saturating_sub(self.round_trip)) {
-            // A file's short last chunk, sent alone, is quick even on a slow link.
-            Trend::Grow if self.streams || chunk_bytes == self.bytes => self.bytes + chunk_bytes,
-            Trend::Grow | Trend::Keep => self.bytes,
+            Trend::Grow => self.bytes + chunk_bytes,
+            Trend::Keep => self.bytes,
             Trend::Shrink => self.bytes.saturating_sub(chunk_bytes / 2),
         };
-        let bytes_max = if self.streams { WINDOW_BYTES_MAX } else { SNAPSHOT_CHUNK_BYTES };
-        self.bytes = bytes.clamp(WINDOW_BYTES_MIN, bytes_max);
+        self.bytes = bytes.clamp(WINDOW_BYTES_MIN, WINDOW_BYTES_MAX);
     }
 }
 
@@ -150,14 +131,10 @@ mod tests {
 
     const ROUND_TRIP_US: u64 = 60_000;
 
-    fn window(streams: bool) -> Window {
-        Window { bytes: WINDOW_BYTES_MIN, round_trip: Duration::from_micros(ROUND_TRIP_US), streams }
-    }
-
     /// Sends 1,000 chunks over a link of this speed, where no answer may take as long as a ping may. Returns the last
     /// window and the share of the link that was used, in percent.
-    fn transfer(streams: bool, bytes_per_ms: u64) -> (usize, u64) {
-        let mut window = window(streams);
+    fn transfer(bytes_per_ms: u64) -> (usize, u64) {
+        let mut window = Window { bytes: WINDOW_BYTES_MIN, round_trip: Duration::from_micros(ROUND_TRIP_US) };
         let mut in_flight: VecDeque<(usize, u64, u64)> = VecDeque::new();
         let [mut now_us, mut link_free_us, mut busy_us] = [0; 3];
         for _ in 0..1_000 {
@@ -177,24 +154,13 @@ mod tests {
     }
 
     #[test]
-    fn single_chunk_adapts_to_link_speed() {
-        for (bytes_per_ms, expected) in [(25, 16), (250, 64), (125_000, 1_024)] {
-            assert_eq!(transfer(false, bytes_per_ms).0, expected * 1_024);
-        }
-        let mut window = window(false);
-        window.adapt(100, Duration::ZERO);
-        assert_eq!(window.bytes, WINDOW_BYTES_MIN);
-    }
-
-    #[test]
     fn stream_fills_slow_and_fast_links_without_delaying_pings() {
         for bytes_per_ms in [25, 250, 2_500, 12_500, 62_500] {
-            let (window_bytes, used_percent) = transfer(true, bytes_per_ms);
+            let (window_bytes, used_percent) = transfer(bytes_per_ms);
             assert!(
                 used_percent >= 90 && window_bytes <= WINDOW_BYTES_MAX,
                 "{bytes_per_ms}: {used_percent} %"
             );
         }
-        assert!(transfer(false, 62_500).1 < 25);
     }
 }

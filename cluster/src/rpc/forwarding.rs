@@ -24,19 +24,11 @@ const SILENCE_MAX: Duration = Duration::from_millis(PROPOSE_DEADLINE_MS + 1_000)
 
 type Reply = oneshot::Sender<Result<Bytes, PeerError>>;
 
-/// How forwarded writes are grouped.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Grouping {
-    /// The longest wait for the previous group's responses.
-    pub(crate) wait: Duration,
-    /// The most groups in flight, up to [`FRAMES_IN_FLIGHT_MAX`]. Admission control limits their bytes.
-    pub(crate) groups_max: usize,
-}
-
 /// The frame of one forwarded proposal.
 struct Call {
     frame: Bytes,
-    grouping: Grouping,
+    /// The longest wait for the previous group's responses.
+    wait: Duration,
     reply: Reply,
 }
 
@@ -50,11 +42,11 @@ impl Forwarding {
         &self,
         link: &Arc<Link>,
         frame: Bytes,
-        grouping: Grouping,
+        wait: Duration,
         deadline: Duration,
     ) -> Result<Bytes, PeerError> {
         let (reply, response) = oneshot::channel();
-        self.enqueue(link, Call { frame, grouping, reply })?;
+        self.enqueue(link, Call { frame, wait, reply })?;
         let response = runtime::timeout(deadline, response).await.map_err(|_| PeerError::Timeout)?;
         response.unwrap_or_else(|_| Err(PeerError::Broken("the stream was lost".into())))
     }
@@ -76,7 +68,7 @@ async fn run(link: Arc<Link>, mut queue: mpsc::Receiver<Call>) {
     let (sender, frames) = mpsc::channel(FRAMES_IN_FLIGHT_MAX);
     let error = match link.open(Route::ForwardStream, frames, SILENCE_MAX).await {
         Ok(responses) => {
-            let mut stream = Stream { sender, responses, in_flight: VecDeque::new(), groups_max: 1 };
+            let mut stream = Stream { sender, responses, in_flight: VecDeque::new() };
             let error = stream.serve(&mut queue, &mut unsent).await;
             if matches!(error, PeerError::Timeout) {
                 link.reset();
@@ -100,8 +92,6 @@ struct Stream {
     responses: Frames,
     /// One item per unanswered frame, oldest first: the reply channels of its writes, and the time it was sent.
     in_flight: VecDeque<(Vec<Reply>, Instant)>,
-    /// From the latest call.
-    groups_max: usize,
 }
 
 impl Stream {
@@ -119,7 +109,7 @@ impl Stream {
         queue: &mut mpsc::Receiver<Call>,
         unsent: &mut VecDeque<Call>,
     ) -> Result<(), PeerError> {
-        if self.in_flight.len() >= self.groups_max {
+        if self.in_flight.len() >= FRAMES_IN_FLIGHT_MAX {
             return self.receive().await;
         }
         if unsent.is_empty() {
@@ -129,8 +119,7 @@ impl Stream {
             };
             let wait = match call {
                 Some(call) => {
-                    let Grouping { wait, groups_max } = call.grouping;
-                    self.groups_max = groups_max;
+                    let wait = call.wait;
                     unsent.push_back(call);
                     wait
                 }

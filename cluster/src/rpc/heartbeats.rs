@@ -63,7 +63,7 @@ impl HeartbeatSender {
     /// Sends a heartbeat, and returns within `interval`, when the next one is due.
     pub(crate) async fn send(&self, request: AppendEntriesRequest<TypeConfig>, interval: Duration) -> Answer {
         let session = &self.session;
-        // Repeat the notice in place of each heartbeat. The first one may be lost, and 0.4.0 forgets it at a restart.
+        // Repeat the notice in place of each heartbeat. The first one may be lost.
         session.notify_if_fenced();
         session.fenced()?;
         if let Some(vote) = self.higher_vote.lock().take() {

@@ -22,7 +22,6 @@ pub(crate) enum Route {
     Points,
     Sums,
     SnapshotOffer,
-    SnapshotChunk,
     SnapshotStream,
     SnapshotFinish,
     AttachmentHold,
@@ -32,7 +31,7 @@ pub(crate) enum Route {
 }
 
 impl Route {
-    const ALL: [Self; 21] = [
+    const ALL: [Self; 20] = [
         Self::Append,
         Self::Heartbeat,
         Self::Vote,
@@ -47,7 +46,6 @@ impl Route {
         Self::Points,
         Self::Sums,
         Self::SnapshotOffer,
-        Self::SnapshotChunk,
         Self::SnapshotStream,
         Self::SnapshotFinish,
         Self::AttachmentHold,
@@ -77,7 +75,6 @@ impl Route {
             Self::Points => "https://rakit/peer/1/points",
             Self::Sums => "https://rakit/peer/1/sums",
             Self::SnapshotOffer => "https://rakit/peer/1/snapshot/offer",
-            Self::SnapshotChunk => "https://rakit/peer/1/snapshot/chunk",
             Self::SnapshotStream => "https://rakit/peer/1/snapshot/stream",
             Self::SnapshotFinish => "https://rakit/peer/1/snapshot/finish",
             Self::AttachmentHold => "https://rakit/peer/1/blob/hold",

@@ -120,7 +120,7 @@ async fn send_files<E: Engine>(
     let check = || if is_needed() { Ok(()) } else { Err(PeerError::Unreachable("cancelled".into())) };
     let manifest = handle.manifest().clone();
     let asked_at = runtime::now();
-    let level_newest = hello::request(link).await?.levels.newest;
+    hello::request(link).await?;
     let round_trip = runtime::since(asked_at);
     let offer = wire::snapshot::OFFER.encode(&manifest.encode());
     let state = link.call(Route::SnapshotOffer, offer, CHUNK_DEADLINE).await?;
@@ -129,7 +129,7 @@ async fn send_files<E: Engine>(
         return Err(PeerError::Broken("the receiver reports a different number of files".into()));
     }
     let left_bytes = offsets.iter().fold(manifest.size(), |left, present| left.saturating_sub(*present));
-    let mut chunks = ChunkSender::open(link, transfer, level_newest, round_trip, left_bytes).await?;
+    let mut chunks = ChunkSender::open(link, transfer, round_trip, left_bytes).await?;
     for ((position, file), from) in (0_u32..).zip(&manifest.files).zip(offsets) {
         let mut offset = from;
         while offset < file.size {

@@ -7,7 +7,6 @@ use bytes::Bytes;
 use hyper::body::Incoming;
 use store::Engine;
 use tally::ids::NodeId;
-use tally::query::StateQueries as _;
 
 use super::forward;
 use super::raft::RaftHandlers;
@@ -72,6 +71,7 @@ impl<E: Engine> Handlers<E> {
                 wire::query::READ_INDEX_REQUEST.decode(read_frame(body).await?)?;
                 wire::query::encode_read_index_response(self.reads.read_index_for_peer().await)
             }
+            // A node of release 0.5.0 sends this until it has applied the raise to level 6.
             Route::Forward => {
                 let (principal, items) = wire::forward::decode_request(read_frame(body).await?)?;
                 wire::forward::encode_response(&self.proposals.propose_forwarded(principal, items).await)
@@ -89,11 +89,6 @@ impl<E: Engine> Handlers<E> {
                 let manifest = wire::snapshot::OFFER.decode(read_frame(body).await?)?;
                 let offsets = self.snapshots.offer(peer, manifest).await.map_err(Refusal::unavailable)?;
                 wire::snapshot::STATE.encode(&offsets)
-            }
-            Route::SnapshotChunk => {
-                let chunk = wire::snapshot::CHUNK.decode(read_frame(body).await?)?;
-                self.snapshots.chunk(peer, chunk).await.map_err(Refusal::unavailable)?;
-                wire::snapshot::STATE.encode(&Vec::new())
             }
             Route::SnapshotStream => return self.snapshots.stream(peer, body).map_err(Refusal::unavailable),
             Route::SnapshotFinish => {
@@ -121,8 +116,7 @@ impl<E: Engine> Handlers<E> {
 
     async fn change(&self, frame: Bytes) -> Result<Bytes, Refusal> {
         let result = self.membership.change_here(wire::change::decode_request(frame)?).await;
-        let coded = self.node.view().ledger().is_ok_and(|ledger| ledger.level >= wire::change::CODED_LEVEL);
-        Ok(wire::change::encode_response(&result, coded))
+        Ok(wire::change::encode_response(&result))
     }
 
     async fn lacking(&self, frame: Bytes) -> Result<Bytes, Refusal> {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 use hyper::body::Incoming;
-use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
+use openraft::raft::{AppendError, AppendResult};
 use parking_lot::Mutex;
 use store::Engine;
 use store::restore::LOST_ENTRY;
@@ -24,7 +24,7 @@ use crate::rpc::wire;
 use crate::rpc::wire::append::Append;
 use crate::runtime;
 use crate::settings::FRAMES_IN_FLIGHT_MAX;
-use crate::types::{TypeConfig, store_vote};
+use crate::types::TypeConfig;
 
 /// Longest wait for Raft to stop on a fenced node.
 const STOP_DEADLINE: Duration = Duration::from_secs(10);
@@ -105,7 +105,6 @@ impl<E: Engine> RaftHandlers<E> {
     /// Decodes an append or a heartbeat. Fences this node if the sender has another history.
     fn read_append(&self, frame: Bytes) -> Result<Append, Refusal> {
         let Append { request, pulse } = wire::append::decode_request(frame)?;
-        let request = without_later_commit(request);
         if let Err(error) = history::check(&self.node, &request) {
             self.node.note_failure(&error);
         }
@@ -186,13 +185,4 @@ impl<E: Engine> RaftHandlers<E> {
             self.node.peers().latency().record_leader();
         }
     }
-}
-
-/// Drops the request's commit index if the entry it names has a later term than the sender. A deposed leader on Rakit
-/// 0.2.0 or older can send its old entries together with the new leader's commit index. A follower that has not heard
-/// from the new leader would then commit entries that the new leader has replaced.
-fn without_later_commit(mut request: AppendEntriesRequest<TypeConfig>) -> AppendEntriesRequest<TypeConfig> {
-    let term = store_vote(&request.vote).term;
-    request.leader_commit = request.leader_commit.filter(|id| id.leader_id.term <= term);
-    request
 }

@@ -6,7 +6,6 @@ mod attachments;
 mod catching_up;
 mod changes;
 mod confirmation;
-mod deposed;
 mod distance;
 mod equality;
 mod fitness;

@@ -107,17 +107,6 @@ async fn node_behind_purged_log_receives_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn release_without_snapshot_stream_receives_single_chunks() {
-    let world = World::of(3).await;
-    let (settings, _) = leave_behind(&world).await;
-    let leader = world.node(world.leader().await);
-    let back = world.start_release(settings, 9).await;
-    world.agree().await;
-    let size = leader.machine().current_snapshot().unwrap().manifest().size();
-    assert_eq!(back.snapshot_bytes().received, size);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn snapshot_stream_resumes_after_the_receiver_restarts() {
     let world = World::of(3).await;
     let [sender, receiver, _] = slow_transfer(&world).await;

@@ -86,8 +86,8 @@ pub(crate) fn decode_request(frame: Bytes) -> Result<Append, WireError> {
     let leader_commit = Option::<RaftLogId>::read(&mut reader)?;
     let count = reader.length(ENTRY_BYTES_MIN)?;
     let mut entries = Vec::with_capacity(count);
-    // Refuse index gaps, because openraft does not check for them. A leader on Rakit 0.3.0 or older sends a gap if it
-    // purges entries while reading them. If there is no `prev_log_id`, the first entry must have index 0.
+    // Refuse index gaps, because openraft does not check for them. If there is no `prev_log_id`, the first entry must
+    // have index 0.
     let mut next = prev_log_id.map_or(0, |id| id.index.saturating_add(1));
     for _ in 0..count {
         let entry = read_entry(&mut reader)?;

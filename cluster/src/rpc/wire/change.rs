@@ -60,12 +60,9 @@ pub(crate) fn decode_request(frame: Bytes) -> Result<Change, WireError> {
     Ok(change)
 }
 
-/// From this feature level on, every member can decode refusals that carry a message code.
-pub(crate) const CODED_LEVEL: u32 = 9;
-
-/// Encodes the result of a change: either the id of the node that leads after the change, or the error. If `coded` is
-/// true, the error's text is followed by its message code and the message's parameters.
-pub(crate) fn encode_response(result: &Result<NodeId, OperateError>, coded: bool) -> Bytes {
+/// Encodes the result of a change: either the id of the node that leads after the change, or the error. The text of a
+/// coded message is followed by its code and parameters.
+pub(crate) fn encode_response(result: &Result<NodeId, OperateError>) -> Bytes {
     encode(Kind::ChangeResponse, 64, |writer| {
         let (message, plain_tag, coded_tag) = match result {
             Ok(leader) => {
@@ -79,7 +76,7 @@ pub(crate) fn encode_response(result: &Result<NodeId, OperateError>, coded: bool
             Err(OperateError::Precondition(message)) => (message.clone(), 1, 4),
             Err(OperateError::Unavailable(message)) => (message.clone(), 2, 5),
         };
-        let code = if coded { message.code() } else { None };
+        let code = message.code();
         writer.u8(if code.is_some() { coded_tag } else { plain_tag });
         writer.text(&message.english());
         if let Some(code) = code {
@@ -121,16 +118,4 @@ fn read_message(reader: &mut Reader) -> Result<Message, WireError> {
         values.insert(name, value);
     }
     Ok(Message::from_code(&code, |name| values.get(name).cloned()).unwrap_or_else(|| texts::verbatim(text)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn refusal_omits_error_code_for_older_peers() {
-        let refusal = Err(OperateError::Precondition(texts::successor_silent(2)));
-        let as_text = Err(OperateError::Precondition(texts::verbatim("node 2 does not answer")));
-        assert_eq!(encode_response(&refusal, false), encode_response(&as_text, true));
-    }
 }

@@ -320,12 +320,7 @@ fn check_changes(golden: &mut Golden) {
         ("change-response-two-values", Err(OperateError::Precondition(texts::successor_behind(2, 900)))),
         ("change-response-unavailable-coded", Err(OperateError::Unavailable(texts::no_leader()))),
     ] {
-        golden.check_with(
-            name,
-            &result,
-            |result| change::encode_response(result, true),
-            change::decode_response,
-        );
+        golden.check_with(name, &result, change::encode_response, change::decode_response);
     }
 }
 
