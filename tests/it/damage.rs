@@ -31,7 +31,7 @@ const REFUSED: &[(&str, Damage, &str)] = &[
     ("data/log/MANIFEST-", Damage::Flip, "log/MANIFEST-"),
     ("data/log/*.sst", Damage::Flip, ".sst"),
     ("data/log/*.sst", Damage::Cut, ".sst"),
-    ("data/log/*.log", Damage::Cut, ".log"),
+    ("data/segments/log-", Damage::Remove, "segments/"),
     ("data/state-000001/CURRENT", Damage::Flip, "state-000001"),
     ("data/state-000001/MANIFEST-", Damage::Flip, "state-000001/MANIFEST-"),
     ("data/state-000001/*.sst", Damage::Flip, ".sst"),
@@ -105,13 +105,12 @@ async fn report(cluster: &Cluster, node: usize, places: std::ops::Range<usize>) 
 
 #[tokio::test]
 async fn node_refuses_to_start_and_identifies_the_damaged_file() {
-    // Feature level 5 is the last that keeps the Raft log in RocksDB. The next test covers a log in segment files.
-    let mut cluster = Cluster::with_register_at(5).await;
+    let mut cluster = Cluster::with_register().await;
     let leader = cluster.leader().await;
     let damaged = (leader + 1) % 3;
     let directory = cluster.nodes()[damaged].dir.clone();
     report(&cluster, leader, 0..10).await;
-    // A clean restart flushes memtables and write-ahead logs into SST files.
+    // A clean restart flushes the state into SST files.
     cluster.terminate(damaged).await;
     cluster.restart(damaged).await;
     let index = report(&cluster, leader, 10..19).await;
@@ -158,13 +157,8 @@ async fn node_refuses_to_start_and_identifies_the_damaged_file() {
 
 #[tokio::test]
 async fn node_restarts_only_if_all_log_segments_are_present() {
-    let mut cluster = Cluster::with_register_at(1).await;
-    report(&cluster, 0, 0..5).await;
-    cluster.raise_level_fully().await;
-    for node in 0..3 {
-        cluster.uses_segments(node).await;
-    }
-    let index = report(&cluster, (cluster.leader().await + 1) % 3, 5..20).await;
+    let mut cluster = Cluster::with_register().await;
+    let index = report(&cluster, (cluster.leader().await + 1) % 3, 0..20).await;
     cluster.kill_all().await;
     for node in 0..3 {
         cluster.start(node);

@@ -198,8 +198,6 @@ async fn secrets_never_appear_in_responses_or_diagnostics() {
     environment.push(("RAKIT_TELEMETRY_FILTER".to_owned(), "trace,openraft=trace".to_owned()));
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 2, environment).await;
     cluster.load(&VILLAGES).await;
-    // Wait until this node stores its Raft log in segment files: the test reads the SMS key from the first one.
-    cluster.uses_segments(1).await;
     let account =
         |name: &str, role: &str| json!({"username": name, "password": PASSWORD, "role": role, "scope": "0"});
     let callers = ROLES.map(|role| account(&format!("a.{role}"), role));

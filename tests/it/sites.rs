@@ -162,17 +162,11 @@ async fn changes_that_end_the_survival_of_a_site_are_announced_first() {
 }
 
 #[tokio::test]
-async fn sites_are_refused_below_their_feature_level() {
-    let cluster = Cluster::create(&std::env::temp_dir(), 1, Vec::new(), Some(9)).await;
-    let refused = cluster.rakit(&["node", "site", "1", "a"]).await.expect_code(5);
-    assert!(refused.stderr.contains("feature level 10"), "{refused:?}");
-    let directory = cluster.folder().join("other");
-    let password = cluster.write("password", PASSWORD);
-    let init = ["init", "--cluster-dir", text(&directory), "--admin-password-file", &password, "--site", "a"];
-    for wrong in [["--level", "9"], ["--site", "b"]] {
-        rakit([&init[..], &wrong].concat()).await.expect_code(2);
-        assert!(!directory.exists());
-    }
-    cluster.raise_level_fully().await;
-    cluster.rakit(&["node", "site", "1", "a"]).await.expect_code(0);
+async fn init_refuses_more_sites_than_nodes() {
+    let folder = tempfile::tempdir().unwrap();
+    let (directory, password) = (folder.path().join("cluster"), folder.path().join("password"));
+    write_file(&password, PASSWORD);
+    let init = ["init", "--cluster-dir", text(&directory), "--admin-password-file", text(&password)];
+    rakit([&init[..], &["--nodes", "1", "--site", "a", "--site", "b"]].concat()).await.expect_code(2);
+    assert!(!directory.exists());
 }

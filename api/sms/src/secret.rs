@@ -5,7 +5,7 @@
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 use subtle::ConstantTimeEq as _;
-use tally::account::{Account, Role, SMS_KEY_LEVEL};
+use tally::account::{Account, Role};
 use tally::calendar::Day;
 use tally::ids::AccountId;
 
@@ -44,22 +44,10 @@ const fn may_send(account: &Account) -> bool {
     account.active && matches!(account.role, Role::Officer)
 }
 
-/// The key from which the data entry app's secret is derived. The feature level decides which key is used.
-fn key_of(account: &Account, level: u32) -> Option<Vec<u8>> {
-    if level >= SMS_KEY_LEVEL {
-        return account.current_sms_key().map(Vec::from);
-    }
-    // At older feature levels, the key is the salted password hash. For an account without a password, it is the ID of
-    // the session that used the one-time code. Both values exist only in the replicated state. The digest of the
-    // one-time code would not be secret, because the printed sheet reveals it.
-    let session = account.code.as_ref().and_then(|code| code.used).map(|used| used.session.0.to_vec());
-    account.password_hash.clone().map(String::into_bytes).or(session)
-}
-
 /// Derives the entry app's secret, valid until `expires`. `None` unless the account belongs to an active officer and
 /// has a key.
-pub fn of_app(account: &Account, expires: Day, level: u32) -> Option<[u8; 32]> {
-    let key = key_of(account, level)?;
+pub fn of_app(account: &Account, expires: Day) -> Option<[u8; 32]> {
+    let key = account.current_sms_key()?;
     let numbers = [account.id.0, account.sessions_after.0, expires.0.into()].map(u64::to_be_bytes);
     hmac(&key, &[b"rakit sms secret 1", numbers.as_flattened()]).filter(|_| may_send(account))
 }

@@ -20,7 +20,6 @@ use tally::command::{AccountDefinition, Command, Item, NewCredential, RequestIde
 use tally::outcome::{Answer, Outcome};
 
 use super::bodies::{identity, read_write};
-use super::credentials::check_role_level;
 use super::params::Params;
 use super::responses::{no_content, no_store};
 use super::{HandlerState, ViewStamp, json, listed, replayed};
@@ -134,7 +133,6 @@ async fn define_account(
     request: RequestIdentity,
     definition: AccountDefinition,
 ) -> Result<Answer, Problem> {
-    check_role_level(state, definition.role).await?;
     let command = Command::DefineAccounts(vec![definition]);
     let answer = state.submit_one(caller.principal(), Item { request: Some(request), command }).await?;
     match &answer.outcome {

@@ -9,9 +9,7 @@ use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use tally::amendment::{Amendment, Subject};
 use tally::command::Command;
-use tally::outcome::Refusal;
 use tally::region::{RegionCode, StationCode};
-use tally::work::BUDGET_LEVEL;
 
 use super::master::{Commands, Part, allowed, define, read_request};
 use super::params::Params;
@@ -19,20 +17,20 @@ use super::reading::{contest_named, station_by_code};
 use super::{HandlerState, ViewStamp, page};
 use crate::auth::Caller;
 
-/// Maximum number of moves of one station in a request, once log entries have a budget of work.
+/// Maximum number of moves of one station in a request.
 const MOVES_MAX: u32 = 10;
 
-/// Refuses a request that moves one station more than `moves_max` times. Each move copies the station's history and
+/// Refuses a request that moves one station more than [`MOVES_MAX`] times. Each move copies the station's history and
 /// makes it longer, so the work of a chain of moves grows with the square of its length.
-fn check_moves(amendments: &[(Amendment, String)], moves_max: u32) -> Result<(), Problem> {
+fn check_moves(amendments: &[(Amendment, String)]) -> Result<(), Problem> {
     // For each new code: the longest chain of moves that ends there. Any move may be refused, so no chain is forgotten.
     let mut chains = BTreeMap::new();
     for (position, (amendment, _)) in amendments.iter().enumerate() {
         let Amendment::MoveStation { station, to } = amendment else { continue };
         let moves = chains.get(station).unwrap_or(&0) + 1;
-        if moves > moves_max {
+        if moves > MOVES_MAX {
             let pointer = format!("/amendments/{position}");
-            return Err(Problem::invalid_field(&pointer, texts::station_moved_too_often(moves_max)));
+            return Err(Problem::invalid_field(&pointer, texts::station_moved_too_often(MOVES_MAX)));
         }
         let longest = chains.entry(*to).or_default();
         *longest = moves.max(*longest);
@@ -48,13 +46,7 @@ pub(super) async fn amend(
     let (parts, key, value) = read_request(request).await?;
     let amendments = amendments::AmendmentsBody::parse(&value)?;
     allowed(&caller)?;
-    // Check the feature level here, before proposing. A leader on an earlier release could not decode the command, so
-    // it could not report that the feature level is too low.
-    let level = state.linearizable().await?.ledger()?.level;
-    if amendments.iter().any(|(amendment, _)| level < amendment.level_required()) {
-        return Err(Problem::of_refusal(&Refusal::LevelTooLow { level }));
-    }
-    check_moves(&amendments, if level < BUDGET_LEVEL { 1 } else { MOVES_MAX })?;
+    check_moves(&amendments)?;
     let part = |(offset, (amendment, reason))| Part {
         command: Command::Amend { amendment, reason },
         list: "amendments",

@@ -58,7 +58,7 @@ pub(super) async fn submit(
     let (parts, body) = request.into_parts();
     let bytes_max = bytes_max(state, caller, &parts).await?;
     let bytes = precheck::bytes(&parts, body, bytes_max).await?;
-    let principal = imports::principal(state, caller, &parts.headers).await?;
+    let principal = imports::principal(caller, &parts.headers)?;
     let key =
         parts.headers.contains_key("idempotency-key").then(|| precheck::key(&parts.headers)).transpose();
     let plain = key.is_ok().then(|| validate_plain(state, caller, &bytes));

@@ -13,7 +13,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use serde::Serialize;
 use serde::ser::Serializer;
-use tally::command::attachments_max;
+use tally::command::ATTACHMENTS_MAX;
 use tally::contest;
 use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
@@ -82,7 +82,7 @@ pub(super) async fn one(
     let answer = ContestPage {
         contest: Contest::of(&contest),
         election: elections::related(&*view, &contest.id).map(|election| election.kind().id.to_owned()),
-        photos_max: attachments_max(view.ledger()?.level),
+        photos_max: ATTACHMENTS_MAX,
         retired: contest.status.retired,
         successor: contest.status.successor.map(|id| id.to_string()),
         disqualified: DisqualifiedOption::all(&contest),

@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use api_contract::credentials::password::is_weak;
 use api_contract::dto::master::{AccountRequest, Secret};
 use api_contract::error::{Code, Problem};
-use tally::account::{Account, Role, SMS_LEVEL};
+use tally::account::Account;
 use tally::command::{AccountDefinition, NewCredential};
-use tally::outcome::Refusal;
 
 use super::HandlerState;
 
@@ -17,25 +16,12 @@ pub(super) struct Credentials {
     pub(super) kept: BTreeSet<String>,
 }
 
-/// Refuses a role if the cluster's feature level is too low for it. This check runs before the command is proposed. A
-/// leader on an earlier release could not decode the role, so it could not report why it refuses.
-pub(super) async fn check_role_level(state: &HandlerState, role: Role) -> Result<(), Problem> {
-    if role != Role::SmsGateway {
-        return Ok(());
-    }
-    let level = state.linearizable().await?.ledger()?.level;
-    if level < SMS_LEVEL { Err(Problem::of_refusal(&Refusal::LevelTooLow { level })) } else { Ok(()) }
-}
-
 /// Hashes plaintext passwords. If an account's stored hash already matches the password, that hash is reused. A
 /// one-time code is set only if the account is new or its definition has `reset`.
 pub(super) async fn credentials(
     state: &HandlerState,
     requests: Vec<AccountRequest>,
 ) -> Result<Credentials, Problem> {
-    if let Some(newest) = requests.iter().map(|request| request.role).max() {
-        check_role_level(state, newest).await?;
-    }
     let mut plain = Vec::new();
     let (mut kept, mut inactive) = (BTreeSet::new(), BTreeSet::new());
     {

@@ -17,36 +17,21 @@ use tally::account::{Role, Scope};
 use tally::command::{FormStep, Item, Principal};
 use tally::ids::ImportId;
 use tally::outcome::{Outcome, Refusal};
-use tally::station::IMPORT_LEVEL;
 
 use super::params::Params;
 use super::{HandlerState, ViewStamp, json, listed, precheck};
 use crate::auth::Caller;
 
 /// The principal of a write: the caller's session, with the import that the request's header names.
-pub(super) async fn principal(
-    state: &HandlerState,
-    caller: &Caller,
-    headers: &HeaderMap,
-) -> Result<Principal, Problem> {
+pub(super) fn principal(caller: &Caller, headers: &HeaderMap) -> Result<Principal, Problem> {
     let Some(text) = headers.get(IMPORT_HEADER) else { return Ok(caller.principal()) };
     let import = parse_id("Rakit-Import", text.to_str().unwrap_or_default())?;
-    check_level(state).await?;
     Ok(Principal::Import { account: caller.account.id, session: caller.session, import })
 }
 
 fn parse_id(field: &str, text: &str) -> Result<ImportId, Problem> {
     ImportId::parse(text)
         .ok_or_else(|| Problem::invalid_field(field, texts::not_hexadecimal(ImportId::DIGITS)))
-}
-
-/// Checks the feature level before a proposal, because a leader on an earlier release could not decode that.
-async fn check_level(state: &HandlerState) -> Result<(), Problem> {
-    if state.ports().queries.local()?.ledger()?.level >= IMPORT_LEVEL {
-        return Ok(());
-    }
-    let level = state.linearizable().await?.ledger()?.level;
-    if level >= IMPORT_LEVEL { Ok(()) } else { Err(Problem::of_refusal(&Refusal::LevelTooLow { level })) }
 }
 
 /// The page that a request selects.
@@ -64,7 +49,6 @@ impl Selection {
         let import = parse_id("import", id)?;
         let after = params.after(|text| text.parse().ok())?.unwrap_or(0);
         let limit = params.limit()?;
-        check_level(state).await?;
         Ok(Self { import, scope: caller.account.scope, after, limit })
     }
 

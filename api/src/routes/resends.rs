@@ -7,18 +7,17 @@ use api_contract::error::Problem;
 use api_reads::ports::{ReadError, StateView};
 use axum::http::HeaderMap;
 use tally::command::Principal;
-use tally::epoch::RESEND_LEVEL;
 use tally::row::Ledger;
 
 use super::HandlerState;
 use crate::auth::Caller;
 
 const fn is_counting(ledger: &Ledger) -> bool {
-    ledger.level >= RESEND_LEVEL && ledger.epoch > 1
+    ledger.epoch > 1
 }
 
 /// The principal of a write: the caller's session, marked if the request has the header `Rakit-Resend: true`.
-pub(super) async fn principal(
+pub(super) fn principal(
     state: &HandlerState,
     caller: &Caller,
     headers: &HeaderMap,
@@ -26,9 +25,7 @@ pub(super) async fn principal(
     if headers.get("rakit-resend").is_none_or(|value| value != "true") {
         return Ok(caller.principal());
     }
-    let counts_here = is_counting(&state.ports().queries.local()?.ledger()?);
-    // This node may not have applied a new feature level yet.
-    if counts_here || is_counting(&Box::pin(state.linearizable()).await?.ledger()?) {
+    if is_counting(&state.ports().queries.local()?.ledger()?) {
         Ok(Principal::Resend { account: caller.account.id, session: caller.session })
     } else {
         Ok(caller.principal())

@@ -35,7 +35,7 @@ pub(super) async fn release(
     request: Request,
 ) -> Result<Response, Problem> {
     let form_step = |revision, step: StepRequest| FormStep::Release { revision, reason: step.reason };
-    let principal = imports::principal(&state, &caller, request.headers()).await?;
+    let principal = imports::principal(&caller, request.headers())?;
     certifier_step(state, &caller, principal, named, request, form_step).await
 }
 
@@ -117,7 +117,7 @@ pub(super) async fn photos(
     Path((contest, station)): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let principal = resends::principal(&state, &caller, request.headers()).await?;
+    let principal = resends::principal(&state, &caller, request.headers())?;
     let write = read_request(&state, &caller, Role::reports, request).await?;
     let attachments = steps::PhotosBody::parse(&write.body)?;
     conditional_on_revision(&write)?;

@@ -165,7 +165,7 @@ pub(super) async fn put(
         Some(checked) => checked,
         None => Box::pin(check(&state, &caller, names, parse_request(&parts, &bytes)?)).await?,
     };
-    let principal = resends::principal(&state, &caller, &parts.headers).await?;
+    let principal = resends::principal(&state, &caller, &parts.headers)?;
     // Release the connection's read buffer and the body before the long wait for the commit.
     drop((parts, bytes));
     state.limit_write_rate(&caller.account, expected != Precondition::Absent, request.key, address)?;

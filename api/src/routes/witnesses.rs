@@ -12,7 +12,7 @@ use api_reads::ports::StateView;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use tally::command::{Command, Item, Principal};
-use tally::log::{Cosigned, LOG_LEVEL, LogCommand, TEXT_BYTES_MAX, WITNESS_NAME_BYTES_MAX, WITNESSES_MAX};
+use tally::log::{Cosigned, LogCommand, TEXT_BYTES_MAX, WITNESS_NAME_BYTES_MAX, WITNESSES_MAX};
 use tally::outcome::Outcome;
 use tlog::key::{KeyRole, Verification, VerifierKey};
 use tlog::note::{NOTE_BYTES_MAX, Note};
@@ -45,15 +45,11 @@ pub(super) async fn register(
     if name.trim() != name || name.len() > WITNESS_NAME_BYTES_MAX || name.contains(char::is_control) {
         return Err(Problem::invalid_field("name", texts::not_one_line(WITNESS_NAME_BYTES_MAX)));
     }
-    let view = state.linearizable().await?;
-    let (level, signatures) = (view.ledger()?.level, view.signatures()?);
-    drop(view);
+    let signatures = state.linearizable().await?.signatures()?;
     let mut others = signatures.witnesses.iter().filter(|witness| witness.name != name);
     let same_key =
         |other: &str| VerifierKey::parse(other).is_some_and(|other| other.public() == key.public());
-    let obstacle = if level < LOG_LEVEL {
-        Some(texts::witness_needs_level(LOG_LEVEL, level))
-    } else if others.clone().count() >= WITNESSES_MAX {
+    let obstacle = if others.clone().count() >= WITNESSES_MAX {
         Some(texts::too_many_witnesses(WITNESSES_MAX))
     } else {
         others.find(|other| same_key(&other.key)).map(|other| texts::witness_key_taken(&other.name))

@@ -23,7 +23,7 @@ fn sample(name: &str) -> Option<Cluster> {
 }
 
 #[test]
-fn healthy_node_of_release_0_4_0_has_no_condition() {
+fn healthy_node_has_no_condition() {
     let file: Value = serde_json::from_str(SAMPLES).unwrap();
     assert_eq!(conditions::of(&serde_json::from_value(file["healthy"].clone()).unwrap()), []);
 }

@@ -124,7 +124,6 @@ async fn ops_routes_refuse_a_certificate_whose_role_is_too_low() {
 /// A cluster with a super admin, an SMS gateway, and the master data from the routes' example requests.
 async fn country_of_the_examples() -> World {
     let world = World::founded();
-    world.raise_level();
     for (kind, call) in [("regions", OfficerCall::DefineRegions), ("contests", OfficerCall::DefineContests)] {
         world.define(kind, &serde_json::from_str(call.route().body.unwrap().example).unwrap()).await;
     }

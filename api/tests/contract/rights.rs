@@ -245,7 +245,6 @@ async fn country() -> World {
     let world = World::new().await;
     world.read_names().await;
     let account = |username: &str, role: &str, scope: &str| json!({"username": username, "password_hash": super::world::PASSWORD_HASH, "role": role, "scope": scope});
-    world.raise_level();
     let accounts = [account("admin-jakarta", "admin", "31"), account("gerbang", "sms_gateway", "31")];
     world.define("accounts", &json!({"accounts": accounts})).await;
     world

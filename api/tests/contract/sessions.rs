@@ -51,7 +51,6 @@ pub(crate) async fn new_account(world: &World, role: &str, scope: &str) -> (serd
 #[tokio::test]
 async fn officer_who_practised_eight_days_before_reports_after_the_rehearsal() {
     let world = World::new().await;
-    world.raise_level();
     let amend = async |action: &str| {
         let (admin, body) =
             (world.token("admin").await, json!({"reason": "uji", "amendments": [{"action": action}]}));

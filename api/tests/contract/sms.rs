@@ -13,7 +13,7 @@ use super::world::{
     FAR, PASSWORD_HASH, Reply, SECOND, STATION, World, call, contest, form, misread, refused, tally, uuid,
 };
 
-/// A test node at a feature level that supports SMS. It has an SMS gateway account for Jakarta, and an officer account
+/// A test node with an SMS gateway account for Jakarta, and an officer account
 /// for one station.
 struct Network {
     world: World,
@@ -26,7 +26,6 @@ struct Network {
 impl Network {
     async fn new() -> Self {
         let world = World::new().await;
-        world.raise_level();
         let settings = api::ApiSettings { sms_numbers: vec!["+628110000001".into()], ..Default::default() };
         let world = World::with_settings(world.node, settings);
         let account = json!({"username": "gerbang", "password_hash": PASSWORD_HASH, "role": "sms_gateway", "scope": "31"});
@@ -339,13 +338,6 @@ async fn sms_is_disabled_without_gateway_phone_numbers() {
     refused(&off.by(&network.gateway, "POST", "/api/v1/sms", &[], Some(&body)).await, 409, "invalid-state");
     let own = off.by(&off.token("petugas").await, "GET", "/api/v1/me/sms", &[], None).await;
     assert_eq!(own.body, json!({"numbers": [], "key": null}));
-    let old = World::new().await;
-    let body = json!({"username": "gerbang", "role": "sms_gateway", "scope": "0"});
-    let key = uuid();
-    let reply = old
-        .by(&old.token("admin").await, "POST", "/api/v1/accounts", &[("idempotency-key", &key)], Some(&body))
-        .await;
-    assert!(reply.status >= 400 && reply.text.contains("rakit level raise"), "{reply:?}");
 }
 
 #[tokio::test]

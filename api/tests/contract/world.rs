@@ -126,6 +126,8 @@ impl World {
     pub(crate) fn founded() -> Self {
         let node = ModelNode::new();
         node.apply(Principal::System, vec![sample::item(sample::found("uji"))]);
+        let raise = |level| sample::item(tally::command::Command::RaiseLevel { level });
+        node.apply(Principal::System, (2..=tally::LEVEL_NEWEST).map(raise).collect());
         Self::over(node)
     }
 
@@ -210,12 +212,6 @@ impl World {
             assert_eq!(reply.status, 201, "{reply:?}");
         }
         world
-    }
-
-    /// Raises the feature level from 1 to the newest.
-    pub(crate) fn raise_level(&self) {
-        let raise = |level| sample::item(tally::command::Command::RaiseLevel { level });
-        self.node.apply(Principal::System, (2..=tally::LEVEL_NEWEST).map(raise).collect());
     }
 
     pub(crate) async fn define(&self, kind: &str, body: &Value) -> Reply {

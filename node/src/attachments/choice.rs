@@ -10,7 +10,7 @@ use cluster::{AttachmentStatus, ReadMode};
 use tally::command::{Command, Item, Principal};
 use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
-use tally::storage::{BUCKET_IDENTITY_LEVEL, BUCKET_LEVEL, Storage};
+use tally::storage::Storage;
 
 use super::clones::CloneCheck;
 use super::ownership::{Ownership, refuse_claim};
@@ -61,20 +61,19 @@ impl AttachmentStore {
     ) -> Result<(), OperationError> {
         let no_leader = || OperationError::Unavailable(texts::no_leader());
         let view = self.cluster.read(ReadMode::Linearizable, None).await.map_err(|_| no_leader())?;
-        let read = view.ledger().and_then(|ledger| Ok((ledger.level, view.storage()?)));
-        drop(view);
-        let (level, before) = read.map_err(|error| OperationError::Failed(error.to_string()))?;
-        if level < BUCKET_LEVEL {
-            return Err(OperationError::Precondition(texts::bucket_needs_level(BUCKET_LEVEL)));
+        if !self.cluster.has_reached_floor() {
+            return Err(no_leader());
         }
+        let before = view.storage().map_err(|error| OperationError::Failed(error.to_string()))?;
+        drop(view);
         let mut commands = vec![Command::SetStorage { storage, url: before.url.clone() }];
         if storage == Storage::MovingToBucket {
             let bucket = self.configured_bucket().map_err(bucket_error)?;
             let after = self.claim(&bucket, &before, take_over).await?;
-            commands = vec![Command::SetStorage { storage, url: bucket.url().to_string() }];
-            if level >= BUCKET_IDENTITY_LEVEL {
-                commands.push(Command::SetBucketIdentity { before: before.identity, after });
-            }
+            commands = vec![
+                Command::SetStorage { storage, url: bucket.url().to_string() },
+                Command::SetBucketIdentity { before: before.identity, after },
+            ];
         }
         let items = commands.into_iter().map(|command| Item { request: None, command }).collect();
         let answers: Result<Vec<_>, _> =

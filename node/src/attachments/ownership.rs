@@ -14,7 +14,7 @@ use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use tally::command::{Command, Item, Principal};
 use tally::ids::{AttachmentId, hex, parse_hex};
 use tally::query::StateQueries as _;
-use tally::storage::{BUCKET_IDENTITY_LEVEL, Storage, StorageChoice};
+use tally::storage::{Storage, StorageChoice};
 use texts::Language::English;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -109,7 +109,7 @@ impl AttachmentStore {
         if identity.is_some() {
             return Ok(read_identity(bucket).await? == identity);
         }
-        // Below feature level 10, only the owner shows whose photos the bucket has.
+        // Until `identify` has run, only the owner shows whose photos the bucket has.
         let epochs = self.cluster.view().epochs().map_err(unavailable)?;
         let ancestors = epochs.iter().map(|(_, epoch)| epoch.cluster);
         Ok(ancestors.chain([self.cluster.settings().cluster]).any(|cluster| hex(&cluster) == owner.cluster))
@@ -140,8 +140,8 @@ impl AttachmentStore {
 
     /// Gives an identity to a bucket that the cluster chose below feature level 10. The cluster must own the bucket.
     pub(super) async fn identify(&self, bucket: &Bucket) -> Result<(), BucketError> {
-        let level = self.cluster.view().ledger().map_err(unavailable)?.level;
-        if level < BUCKET_IDENTITY_LEVEL || self.choice().identity.is_some() || !self.cluster.is_leader() {
+        if !self.cluster.has_reached_floor() || self.choice().identity.is_some() || !self.cluster.is_leader()
+        {
             return Ok(());
         }
         // Not a random value, because a former leader may be doing the same.

@@ -331,7 +331,7 @@ pub const NAME_BYTES_MAX: usize = 200;
 pub const LOG_TIME_STEP_MS_MAX: u64 = 60_000;
 
 /// Maximum number of attachments per submission at the given feature level.
-pub const fn attachments_max(level: u32) -> usize {
+pub(crate) const fn attachments_max(level: u32) -> usize {
     if level >= 3 { ATTACHMENTS_MAX } else { 16 }
 }
 

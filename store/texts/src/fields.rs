@@ -110,8 +110,8 @@ catalog! {
     count_kind_unknown(): "Jenis penghitungan ini tidak dikenal.", "This kind of count is unknown.";
     reason_too_long(): "Alasan paling panjang 2.000 bita.", "A reason has at most 2,000 bytes.";
     reason_wrong(): "Alasan harus diisi, paling panjang 2.000 bita.", "Give a reason of at most 2,000 bytes.";
-    too_many_attachments(): "Lampiran paling banyak 16, atau 40 mulai tingkat fitur 3.",
-        "At most 16 attachments, or 40 from feature level 3 on.";
+    too_many_attachments(): "Lampiran paling banyak 40.",
+        "At most 40 attachments.";
     storage_unknown(): "Harus nodes, moving-to-bucket, bucket, atau moving-to-nodes.",
         "Must be nodes, moving-to-bucket, bucket or moving-to-nodes.";
     photo_count_wrong(most): "Harus 1 sampai {most} foto.", "Must be 1 to {most} photos.";

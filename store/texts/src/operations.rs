@@ -104,8 +104,6 @@ catalog! {
     bucket_lacks_photos(missing, checked):
         "{missing} dari {checked} foto yang diperiksa tidak ada atau rusak di bucket ini; selesaikan penyalinannya, atau pakai --accept-missing",
         "{missing} of {checked} sampled photos are missing or damaged in this bucket; finish the copy, or add --accept-missing";
-    bucket_needs_level(level): "bucket perlu tingkat fitur {level}; jalankan `rakit level raise --all`",
-        "a bucket needs feature level {level}; run `rakit level raise --all`";
     storage_out_of_order(state): "langkah ini tidak dapat mengikuti keadaan {state}; jalankan lagi `rakit attachments move`",
         "this step cannot follow the state {state}; run `rakit attachments move` again";
     attachments_not_reported(node):
@@ -113,8 +111,6 @@ catalog! {
         "node {node} runs but does not report its attachments; check its disk, or stop it";
 
     // Sites
-    sites_need_level(level): "lokasi perlu tingkat fitur {level}; jalankan `rakit level raise --all`",
-        "sites need feature level {level}; run `rakit level raise --all`";
     site_without_voter(site): "tidak ada anggota penuh di lokasi {site}; lihat lokasinya dengan `rakit node list`",
         "no voter is at site {site}; see the sites with `rakit node list`";
 

@@ -171,17 +171,15 @@ catalog! {
         "This file is being made. Fetch it shortly with ?consistency=local&min_index={index}.";
 
     // The transparency log
-    log_unsigned(): "Log ini belum punya checkpoint yang ditandatangani. Log ada mulai tingkat fitur 7.",
-        "The log has no signed checkpoint yet. It exists from feature level 7 on.";
+    log_unsigned(): "Log ini belum punya checkpoint yang ditandatangani.",
+        "The log has no signed checkpoint yet.";
     form_not_in_log(): "Formulir ini tidak ada di log.", "This form is not in the log.";
     form_awaits_checkpoint(): "Formulir ini menunggu checkpoint berikutnya.",
         "This form waits for the next checkpoint.";
-    log_key_missing(): "Simpul ini tidak punya kunci log: hanya anggota penuh, mulai tingkat fitur 7.",
-        "This node has no log key: only voters have one, from feature level 7 on.";
+    log_key_missing(): "Simpul ini tidak punya kunci log: hanya anggota penuh.",
+        "This node has no log key: only voters have one.";
     log_key_unannounced(): "Kunci baru sudah disimpan, dan akan diumumkan begitu ada pemimpin.",
         "The new key is stored. It is announced once there is a leader.";
-    witness_needs_level(needed, level): "Saksi ada mulai tingkat fitur {needed}; klaster ini di tingkat {level}.",
-        "Witnesses need feature level {needed}; this cluster is at level {level}.";
     too_many_witnesses(most): "Sudah ada {most} saksi. Hapus satu dahulu.",
         "There are {most} witnesses already. Remove one first.";
     witness_key_taken(witness): "Kunci ini milik saksi {witness}.", "This key belongs to the witness {witness}.";

@@ -88,7 +88,7 @@ async fn restore_and_recovery_each_create_a_working_cluster() {
 
 #[tokio::test]
 async fn restore_and_recovery_preserve_the_feature_level() {
-    drill(Cluster::with_register_at(1).await).await;
+    drill(Cluster::with_register_at(tests::releases::newest().level).await).await;
 }
 
 /// The feature level in force at a node.
@@ -295,11 +295,6 @@ async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec
 #[tokio::test]
 async fn node_can_be_recovered_after_its_log_is_deleted() {
     let cluster = Cluster::with_register().await;
-    // Wait until every node uses log segments. The test removes the segments folder, and a node that is still creating
-    // its first segment could then stop with a disk error.
-    for node in 0..3 {
-        cluster.uses_segments(node).await;
-    }
     let (officer, mut receipts) = (cluster.admin(0).await, Vec::new());
     for station in &stations()[..5] {
         receipts.push(report(&officer, station).await);

@@ -43,18 +43,10 @@ async fn config_check_tests_bucket_access_without_printing_credentials() {
 }
 
 #[tokio::test]
-#[ignore = "needs clamd and SeaweedFS"]
-async fn move_to_a_bucket_needs_bucket_settings_and_level_9() {
-    let store = object_store().await;
-    for (settings, level, cause) in
-        [(Vec::new(), None, "bucket.url is not set"), (store.settings(), Some(8), "level 9")]
-    {
-        let cluster = Cluster::create(&std::env::temp_dir(), 1, settings, level).await;
-        let refused =
-            rakit(["attachments", "move", "--to", "bucket", "--ops", &cluster.nodes()[0].ops]).await;
-        assert!(refused.code == 5 && refused.stderr.contains(cause), "{refused:?}");
-    }
-    assert!(!store.has("2029/owner-v1.json").await);
+async fn move_to_a_bucket_needs_bucket_settings() {
+    let cluster = Cluster::single().await;
+    let refused = rakit(["attachments", "move", "--to", "bucket", "--ops", &cluster.nodes()[0].ops]).await;
+    assert!(refused.code == 5 && refused.stderr.contains("bucket.url is not set"), "{refused:?}");
 }
 
 #[tokio::test]

@@ -4,7 +4,7 @@ use kit::clamd::Clamd;
 use kit::country;
 use kit::node::Node;
 use tests::cluster::Cluster;
-use tests::releases::{self, Release};
+use tests::releases;
 
 use super::{files_below, name, named_photo};
 use crate::joining::join;
@@ -12,12 +12,7 @@ use crate::joining::join;
 #[tokio::test]
 #[ignore = "needs an earlier release and clamd"]
 async fn node_of_an_earlier_release_has_all_photos_after_its_promotion() {
-    for release in releases::with_programs() {
-        promote_node_of(&release).await;
-    }
-}
-
-async fn promote_node_of(release: &Release) {
+    let release = releases::newest();
     let (program, clamd) = (release.program(), Clamd::start().await.unwrap());
     let cluster = Cluster::create(&std::env::temp_dir(), 1, vec![clamd.setting()], Some(release.level)).await;
     cluster.load(&country::VILLAGES).await;

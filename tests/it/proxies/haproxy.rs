@@ -6,9 +6,7 @@ use rustix::process::geteuid;
 use tests::cluster::Cluster;
 use tests::program::require;
 
-use super::{
-    OWN, Proxy, ProxySetup, addresses_in_place, nodes, nodes_without_log, on_ipv6_loopback, promises,
-};
+use super::{OWN, Proxy, ProxySetup, addresses_in_place, nodes, on_ipv6_loopback, promises};
 
 pub(super) const PROGRAM: &str = "/usr/sbin/haproxy";
 const OTHERS: &str = "    user haproxy\n    group haproxy\n    chroot /var/lib/haproxy\n";
@@ -51,7 +49,7 @@ async fn haproxy_fails_over_to_live_nodes() {
 #[ignore = "needs HAProxy"]
 async fn events_and_checkpoints_are_not_delayed() {
     require(&[PROGRAM]);
-    let cluster = nodes_without_log().await;
+    let cluster = nodes().await;
     let proxy = start(&cluster).await;
     promises::events_are_not_buffered(&cluster, &proxy).await;
     promises::log_files_pass_unchanged(&cluster, &proxy).await;

@@ -40,22 +40,13 @@ const OWN: &str = "127.0.0.9";
 
 /// Starts three nodes that trust the proxy's addresses and serve the national results page.
 pub(crate) async fn nodes() -> Cluster {
-    nodes_at(None).await
-}
-
-/// Like `nodes`, but at the highest feature level that has no transparency log.
-async fn nodes_without_log() -> Cluster {
-    nodes_at(Some(6)).await
-}
-
-async fn nodes_at(level: Option<u32>) -> Cluster {
     let settings = [
         ("RAKIT_LISTENERS_PUBLIC_PROXIES", "127.0.0.1"),
         ("RAKIT_LISTENERS_OFFICER_PROXIES", OWN),
         ("RAKIT_LISTENERS_OFFICER_PROXY_PROTOCOL", "true"),
     ];
     let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    let cluster = Cluster::create(&std::env::temp_dir(), NODES_WANTED, settings.to_vec(), level).await;
+    let cluster = Cluster::with_settings(&std::env::temp_dir(), NODES_WANTED, settings.to_vec()).await;
     cluster.load(&country::VILLAGES).await;
     for node in 0..NODES {
         wait::until("the nation's page at every node", async || {

@@ -2,9 +2,7 @@
 //!
 //! The test makes nginx write its temporary files elsewhere, so that Debian's folders stay untouched.
 
-use super::{
-    OWN, Proxy, ProxySetup, addresses_in_place, nodes, nodes_without_log, on_ipv6_loopback, promises,
-};
+use super::{OWN, Proxy, ProxySetup, addresses_in_place, nodes, on_ipv6_loopback, promises};
 use tests::cluster::Cluster;
 use tests::program::require;
 
@@ -72,7 +70,7 @@ async fn cached_pages_are_served_while_all_nodes_are_down() {
 #[ignore = "needs nginx"]
 async fn events_and_checkpoints_are_not_delayed() {
     require(&[PROGRAM, STREAM]);
-    let cluster = nodes_without_log().await;
+    let cluster = nodes().await;
     let proxy = start(&cluster).await;
     promises::events_are_not_buffered(&cluster, &proxy).await;
     promises::log_files_pass_unchanged(&cluster, &proxy).await;

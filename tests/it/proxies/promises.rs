@@ -113,8 +113,6 @@ pub(super) async fn log_files_pass_unchanged(cluster: &Cluster, proxy: &Proxy) {
         })
         .await;
     };
-    proxy.get(http, "/log/checkpoint").await.expect_status(404);
-    cluster.raise_level_fully().await;
     entries("1").await;
     proxy.get(http, "/log/tile/0/000.p/2").await.expect_status(404);
     cluster.admin(0).await.report(&stations()[2], [10, 20, 30], 1).await;

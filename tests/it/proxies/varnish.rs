@@ -5,7 +5,7 @@
 use tests::cluster::Cluster;
 use tests::program::require;
 
-use super::{Proxy, ProxySetup, addresses, nodes, nodes_without_log, promises};
+use super::{Proxy, ProxySetup, addresses, nodes, promises};
 
 const PROGRAM: &str = "/usr/sbin/varnishd";
 
@@ -45,7 +45,7 @@ async fn cached_pages_are_served_while_all_nodes_are_down() {
 #[ignore = "needs Varnish"]
 async fn events_and_checkpoints_are_not_delayed() {
     require(&[PROGRAM]);
-    let cluster = nodes_without_log().await;
+    let cluster = nodes().await;
     let proxy = start(&cluster).await;
     promises::events_are_not_buffered(&cluster, &proxy).await;
     promises::log_files_pass_unchanged(&cluster, &proxy).await;

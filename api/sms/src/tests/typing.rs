@@ -1,9 +1,9 @@
 //! Tests of typed messages, SMS credentials and replies.
 
-use tally::account::{Account, ActivationCode, CodeUse, Role, Scope, SecondFactor};
+use tally::account::{Account, ActivationCode, Role, Scope, SecondFactor};
 use tally::calendar::Day;
 use tally::form::Form;
-use tally::ids::{AccountId, FormDigest, LogTime, NodeId, RequestKey, SessionId, hex};
+use tally::ids::{AccountId, FormDigest, LogTime, NodeId, hex};
 use tally::rules::RuleId;
 use tally::sample::{contest, ppwp, station};
 use tally::station::Receipt;
@@ -46,38 +46,27 @@ fn sms_credentials_of_an_active_officer_match_golden_values() {
     let (officer, digits) = (officer(), CODE.replace(' ', ""));
     assert_eq!(printed_code(officer.id, &officer.code.as_ref().unwrap().digest).unwrap(), CODE);
     assert_eq!(printed_code(AccountId(10_000_000), &[0; 32]), None);
-    let with_password = Account { password_hash: Some("$argon2id$kpps".into()), ..officer.clone() };
-    let secret = of_app(&with_password, Day(19_800), 8).unwrap();
-    assert_eq!(hex(&secret), "b171289e1518f20936a461c9b93b3f4ab1a1d95c487d3f7fe0f00da081909e84");
-    assert!(is_code_of(&with_password, &digits));
+    let key = tally::account::SmsKey { bytes: [7; 32], sessions_after: officer.sessions_after };
+    let with_key = Account { sms_key: Some(key), ..officer.clone() };
+    assert!(is_code_of(&with_key, &digits));
     let factor = Some(SecondFactor { secret: vec![1; 16], last_step: 0 });
     assert!(!is_code_of(&Account { second_factor: factor, ..officer.clone() }, &digits));
-    for other in [
-        Account { active: false, ..with_password.clone() },
-        Account { role: Role::SuperAdmin, ..with_password },
-    ] {
-        assert!(!is_code_of(&other, &digits) && of_app(&other, Day(19_800), 8).is_none());
+    for other in
+        [Account { active: false, ..with_key.clone() }, Account { role: Role::SuperAdmin, ..with_key }]
+    {
+        assert!(!is_code_of(&other, &digits) && of_app(&other, Day(19_800)).is_none());
     }
-    // The printed activation code is not enough to derive the app's SMS secret, which also depends on the session.
-    let signed_in = |session: u8| {
-        let mut account = officer.clone();
-        let used =
-            CodeUse { attempt: RequestKey([0; 16]), session: SessionId([session; 16]), at: LogTime(9) };
-        account.code.as_mut().unwrap().used = Some(used);
-        of_app(&account, Day(19_800), 8).unwrap()
-    };
-    assert!(of_app(&officer, Day(19_800), 8).is_none() && signed_in(1) != signed_in(2));
 }
 
 #[test]
-fn app_secret_is_derived_from_the_sms_key_at_feature_level_9() {
+fn app_secret_is_derived_from_the_sms_key() {
     let mut account = Account { password_hash: Some("$argon2id$kpps".into()), ..officer() };
-    assert_eq!(of_app(&account, Day(19_800), 9), None);
+    assert_eq!(of_app(&account, Day(19_800)), None);
     account.sms_key = Some(tally::account::SmsKey { bytes: [7; 32], sessions_after: account.sessions_after });
-    let secret = of_app(&account, Day(19_800), 9).unwrap();
+    let secret = of_app(&account, Day(19_800)).unwrap();
     assert_eq!(hex(&secret), "a3e1d513976444a9299c3dba82fedb1fe9d20f73de9af74d899430142d6f93da");
     account.sessions_after = account.ending_sessions(LogTime(9));
-    assert_eq!(of_app(&account, Day(19_800), 9), None);
+    assert_eq!(of_app(&account, Day(19_800)), None);
 }
 
 #[test]

@@ -131,6 +131,6 @@ pub(in crate::routes) async fn list(
         }
     };
     let gateways = sms.reports.0.lock().iter().map(entry).collect();
-    let numbers = sms.numbers(queries.local()?.as_ref())?.to_vec();
+    let numbers = sms.numbers.clone();
     json(StatusCode::OK, &Gateways { numbers, gateways })
 }

@@ -10,14 +10,14 @@ mod writing;
 use api_contract::dto::sms::{OwnSms, SmsBody, SmsKey, SmsOutcome, SmsResult};
 use api_contract::error::{Code, Problem};
 use api_contract::limits::JSON_BYTES_MAX;
-use api_reads::ports::{ReadError, StateView};
+use api_reads::ports::ReadError;
 use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use parking_lot::Mutex;
 use sms::answer::Rejection;
-use tally::account::{Account, Role, SMS_KEY_LEVEL, SMS_LEVEL};
+use tally::account::{Account, Role};
 use tally::calendar::Day;
 use tally::command::{Command, Item};
 use tally::ids::{LogTime, hex};
@@ -45,11 +45,6 @@ impl SmsState {
     pub(super) fn new(numbers: Vec<String>) -> Self {
         let windows = || Mutex::new(Windows::new(uuid::Uuid::new_v4().into_bytes()));
         Self { numbers, rates: windows(), senders: windows(), reports: gateways::Reports::default() }
-    }
-
-    /// The gateways' phone numbers. Empty while the feature level is too low for SMS.
-    fn numbers(&self, view: &dyn StateView) -> Result<&[String], ReadError> {
-        Ok(if view.ledger()?.level >= SMS_LEVEL { &self.numbers } else { &[] })
     }
 }
 
@@ -104,12 +99,9 @@ pub(super) async fn own(
     Extension(caller): Extension<Caller>,
 ) -> Result<Response, Problem> {
     let mut view = state.linearizable().await?;
-    let numbers = state.api.0.sms.numbers(view.as_ref())?.to_vec();
+    let numbers = state.api.0.sms.numbers.clone();
     let lacks_key = |account: Account| account.role == Role::Officer && account.current_sms_key().is_none();
-    if !numbers.is_empty()
-        && view.ledger()?.level >= SMS_KEY_LEVEL
-        && view.account(caller.account.id)?.is_some_and(lacks_key)
-    {
+    if !numbers.is_empty() && view.account(caller.account.id)?.is_some_and(lacks_key) {
         drop(view);
         set_key(&state, &caller).await?;
         view = state.linearizable().await?;
@@ -120,7 +112,7 @@ pub(super) async fn own(
     let current = current.filter(|(account, session)| session.opened_at > account.sessions_after);
     let (account, session) = current.ok_or_else(|| Problem::new(Code::Unauthenticated))?;
     let expires = day_of(session.expires_at);
-    let secret = sms::secret::of_app(&account, expires, view.ledger()?.level).filter(|_| !numbers.is_empty());
+    let secret = sms::secret::of_app(&account, expires).filter(|_| !numbers.is_empty());
     let key =
         secret.map(|secret| SmsKey { account: account.id.0, expires_day: expires.0, secret: hex(&secret) });
     json(StatusCode::OK, &OwnSms { numbers, key }).map(no_store)
@@ -136,7 +128,7 @@ pub(super) async fn submit(
     let (parts, sent_at) = SmsBody::parse(&precheck::body(&head, body, JSON_BYTES_MAX).await?)?;
     // A rejection is final, so it must not be based on a stale view.
     let view = state.linearizable().await?;
-    if state.api.0.sms.numbers(view.as_ref())?.is_empty() {
+    if state.api.0.sms.numbers.is_empty() {
         return Err(Problem::with_detail(Code::InvalidState, texts::sms_not_enabled()));
     }
     let (sms, now) = (&state.api.0.sms, state.ports().queries.now());

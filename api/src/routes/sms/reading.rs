@@ -176,8 +176,7 @@ impl Reader<'_> {
         let (account, contest) =
             self.view.account(account)?.zip(self.view.contest(&contest)?).ok_or(Rejection::Key)?;
         let options: Vec<&str> = contest.options.iter().map(|option| option.id.as_str()).collect();
-        let level = self.view.ledger()?.level;
-        let secret = sms::secret::of_app(&account, expires, level).filter(|_| day_of(self.now) <= expires);
+        let secret = sms::secret::of_app(&account, expires).filter(|_| day_of(self.now) <= expires);
         let write = secret.and_then(|secret| sealed.open(&secret, &options)).ok_or(Rejection::Key)?;
         self.count_right(&account)?;
         let request = Some(identity(&write, &contest)?);

@@ -8,7 +8,6 @@ use crate::world::{FAR, PASSWORD_HASH, SECOND, STATION, World, contest, form, mi
 
 async fn reported() -> World {
     let world = World::new().await;
-    world.raise_level();
     let admin = world.token("admin").await;
     for station in [STATION, SECOND, FAR] {
         assert_eq!(world.put(&admin, station, 0, &tally(&form())).await.status, 201);

@@ -22,12 +22,9 @@ async fn home_page(world: &World) -> String {
 }
 
 #[tokio::test]
-async fn resent_form_is_accepted_at_every_level_and_counted_at_the_newest() {
+async fn resent_form_is_counted_in_a_later_epoch() {
     let world = World::new().await;
     world.node.begin_epoch();
-    assert_eq!(resend(&world, STATION).await, Value::Null);
-    assert!(!home_page(&world).await.contains(HEADING));
-    world.raise_level();
     assert_eq!(resend(&world, SECOND).await, json!({"forms": 1, "corrections": 0, "photos": 0}));
     assert!(home_page(&world).await.contains(HEADING));
 }
@@ -35,7 +32,7 @@ async fn resent_form_is_accepted_at_every_level_and_counted_at_the_newest() {
 #[tokio::test]
 async fn first_epoch_counts_no_resent_form() {
     let world = World::new().await;
-    world.raise_level();
     assert_eq!(resend(&world, STATION).await, Value::Null);
+    assert!(!home_page(&world).await.contains(HEADING));
     assert!(!world.node.rows().keys().any(|key| matches!(key, tally::row::RowKey::Resent(_))));
 }

@@ -13,7 +13,6 @@ const NUMBER: &str = "+628110000001";
 
 async fn with_sms() -> World {
     let world = World::new().await;
-    world.raise_level();
     let settings = api::ApiSettings { sms_numbers: vec![NUMBER.into()], ..Default::default() };
     let world = World::with_settings(world.node, settings);
     let account =
