@@ -9,7 +9,10 @@ use tests::cluster::{Cluster, ready, serve};
 use tests::program::{path_of, rakit, write_file};
 use tests::wait;
 
-const NO_LOG: &str = "belum punya catatan publik";
+/// The lowest level that this build serves.
+fn floor() -> u32 {
+    tests::releases::newest().level
+}
 
 /// Standard output of a command that must succeed on the cluster.
 async fn output(cluster: &Cluster, line: &str) -> String {
@@ -49,12 +52,7 @@ async fn new_cluster_signs_its_log_by_default() {
     let words = ["verify", "results", &cluster.nodes()[0].public, "--json", "--keys", &keys];
     let report = rakit(words).await.expect_code(0).json();
     assert_eq!((&report["verified"], &report["forms"]), (&json!(true), &json!(2)), "{report}");
-    wait::until("/periksa without the warning", async || {
-        let page = cluster.public(0, "/periksa").await;
-        (page.status == 200 && !page.text.contains(NO_LOG)).then_some(())
-    })
-    .await;
-    cluster.uses_segments(0).await;
+    assert!(cluster.nodes()[0].dir.join("data/segments/log-0000000001").exists());
 
     let (_, newest) = levels(&cluster.nodes()[0]).await.unwrap();
     for line in ["level raise", "level raise --yes", "level raise --all --yes"] {
@@ -67,18 +65,17 @@ async fn new_cluster_signs_its_log_by_default() {
 
 #[tokio::test]
 async fn restart_does_not_raise_the_feature_level() {
-    let mut cluster = Cluster::create(&std::env::temp_dir(), 1, Vec::new(), Some(2)).await;
+    let mut cluster = Cluster::create(&std::env::temp_dir(), 1, Vec::new(), Some(floor())).await;
     cluster.kill(0).await;
     cluster.start(0);
     cluster.healthy(0, "/readyz").await;
     let (level, newest) = levels(&cluster.nodes()[0]).await.unwrap();
-    assert_eq!(level, 2);
+    assert_eq!(level, u64::from(floor()));
     for verb in ["status", "health"] {
         assert_eq!(answer(&cluster, verb).await["level_available"], newest, "{verb}");
         let text = output(&cluster, verb).await;
         assert!(text.contains(&format!("feature level {newest} is available")), "{text}");
     }
-    assert!(cluster.public(0, "/periksa").await.expect_status(200).text.contains(NO_LOG));
 }
 
 #[tokio::test]
@@ -106,13 +103,13 @@ async fn cluster_is_founded_once_the_first_node_has_a_majority() {
 }
 
 #[tokio::test]
-async fn cluster_initialised_by_an_older_release_starts_at_feature_level_1() {
+async fn cluster_initialised_by_an_older_release_raises_itself_to_the_floor() {
     let (_folder, nodes) = init(1).await;
     // Imitate `init` of releases up to 0.3.0: they write the same plan for founding the cluster, but no
     // `founding-level.json`.
     std::fs::remove_file(nodes[0].dir.join("data/founding-level.json")).unwrap();
     let _processes = serve(&nodes).await;
-    assert_eq!(levels(&nodes[0]).await.unwrap().0, 1);
+    assert_eq!(levels(&nodes[0]).await.unwrap().0, u64::from(floor()));
 }
 
 #[tokio::test]
@@ -123,11 +120,12 @@ async fn init_accepts_only_known_feature_levels() {
     std::fs::remove_dir_all(&data).unwrap();
     write_file(&password, node::PASSWORD);
     let [settings, password] = [&settings, &password].map(|path| path.to_str().unwrap());
-    for (level, code) in [("0", 2), ("999", 2), ("3", 0)] {
+    for (level, code) in [(0, 2), (999, 2), (floor() - 1, 2), (floor(), 0)] {
+        let level = &level.to_string();
         let words = ["init", "--config", settings, "--admin-password-file", password, "--level", level];
         rakit(words).await.expect_code(code);
         assert_eq!(data.exists(), code == 0, "level {level}");
     }
     let _processes = serve(&nodes).await;
-    assert_eq!(levels(&nodes[0]).await.unwrap().0, 3);
+    assert_eq!(levels(&nodes[0]).await.unwrap().0, u64::from(floor()));
 }

@@ -254,6 +254,13 @@ impl Cluster {
         self.ready(node).await;
     }
 
+    /// Stops a node, and restarts it with one more setting.
+    pub async fn restart_with(&mut self, node: usize, setting: (String, String)) {
+        self.terminate(node).await;
+        self.nodes[node].environment.push(setting);
+        self.restart(node).await;
+    }
+
     /// Starts a node that has exited.
     pub fn start(&mut self, node: usize) {
         self.start_as(node, &path_of("rakit"));
@@ -308,12 +315,6 @@ impl Cluster {
                 wait::signed_note(&self.http, &url, self.nodes.len(), Some(entries)).await;
             }
         }
-    }
-
-    /// Waits until a node stores its Raft log in segment files.
-    pub async fn uses_segments(&self, node: usize) {
-        let first = self.nodes()[node].dir.join("data/segments/log-0000000001");
-        wait::until(&format!("a segment at node {node}"), async || first.exists().then_some(())).await;
     }
 
     /// Stops a node with SIGTERM and waits until it is gone.

@@ -33,17 +33,6 @@ pub fn all() -> Vec<Release> {
     releases.release
 }
 
-/// The releases that tests may run, oldest first. `RAKIT_RELEASES` selects them with version numbers, `newest` or `all`.
-/// The default is the newest only, because each takes minutes to build.
-pub fn with_programs() -> Vec<Release> {
-    let selection = std::env::var("RAKIT_RELEASES").unwrap_or_else(|_| "newest".to_owned());
-    let selection = selection.replace("newest", &newest().version);
-    let mut releases = all();
-    releases
-        .retain(|release| selection.split_whitespace().any(|word| word == "all" || word == release.version));
-    releases
-}
-
 /// The newest release that does not know this feature level.
 ///
 /// # Panics
@@ -73,17 +62,12 @@ impl Release {
         if let (false, Ok(build)) = (program.exists(), lock) {
             build.lock_shared().expect("the lock of the releases can be taken");
         }
-        assert!(
-            program.exists(),
-            "{} is not built: run `make releases RELEASES=all` first",
-            program.display()
-        );
+        assert!(program.exists(), "{} is not built: run `make releases` first", program.display());
         program
     }
 
-    /// Paths of this release's fixtures: the data archive and the recorded answers.
-    pub fn fixture(&self) -> (PathBuf, PathBuf) {
-        let fixtures = folder().join("fixtures");
-        (fixtures.join(format!("{}.tar.gz", self.version)), fixtures.join(format!("{}.json", self.version)))
+    /// The path of one of this release's fixtures, such as `.json` or `-killed.tar.xz`.
+    pub fn fixture(&self, ending: &str) -> PathBuf {
+        folder().join("fixtures").join(format!("{}{ending}", self.version))
     }
 }

@@ -1,6 +1,6 @@
 //! Copies of a bucket, and buckets that only have the same address.
 
-use kit::country::{self, stations};
+use kit::country::stations;
 use kit::node::Node;
 use kit::seaweed::Seaweed;
 use serde_json::{Value, json};
@@ -10,6 +10,7 @@ use tests::pictures::{photo, sha256};
 use tests::wait;
 
 use super::{World, detect_suspects, key, name, named_photo, object_store, suspect_document, upload_photo};
+use crate::stored_data::{node_on, unpack_part};
 
 const TAKE_OVER: [&str; 4] = ["move", "--to", "bucket", "--take-over"];
 
@@ -109,32 +110,33 @@ async fn bucket_at_another_endpoint_is_refused_until_it_is_a_whole_copy() {
 }
 
 #[tokio::test]
-#[ignore = "needs clamd and SeaweedFS"]
-async fn bucket_chosen_at_level_9_gets_an_identity_after_the_raise() {
-    let (store, clamd) = (object_store().await, kit::clamd::Clamd::start().await.unwrap());
-    let settings = store.settings().into_iter().chain([clamd.setting()]).collect();
-    let cluster = Cluster::create(&std::env::temp_dir(), 1, settings, Some(9)).await;
-    cluster.load(&country::VILLAGES).await;
-    cluster.rakit(&["attachments", "move", "--to", "bucket"]).await.expect_code(0);
-    let officer = cluster.admin(0).await;
-    let write = async |note: &str, content: Vec<u8>| {
-        assert!(store.put(&format!("2029/{note}-v1.json"), "application/json", content).await);
+#[ignore = "needs SeaweedFS"]
+async fn bucket_chosen_at_level_9_gets_an_identity_only_from_its_owner() {
+    let (store, folder) = (object_store().await, tempfile::tempdir().unwrap());
+    let recorded = unpack_part(&tests::releases::newest_below(10), "bucket", folder.path()).await;
+    let node = Node { environment: store.settings(), ..node_on(folder.path(), &recorded).await };
+    let write = async |note: &str, content: Value| {
+        assert!(
+            store.put(&format!("2029/{note}-v1.json"), "application/json", content.to_string().into()).await
+        );
+    };
+    let is_refused = async |expected: bool| {
+        wait::until("the bucket's check", async || {
+            let status = tests::client::trusting(&[]).get(format!("{}/api/v1/attachments/storage", node.ops));
+            let status = send(status).await.ok()?.json();
+            (status["storage"] == "bucket" && status["failure"].is_string() == expected).then_some(())
+        })
+        .await;
     };
     // Without an identity, the owner shows a wrong bucket.
-    let owner = store.get("2029/owner-v1.json").await.unwrap();
-    write("owner", json!({"cluster": "0a".repeat(16), "epoch": 1}).to_string().into()).await;
-    expect_refused_upload(&officer).await;
-    write("owner", owner).await;
-    // Release 0.4.0 does not write this note.
-    store.delete("2029/identity-v1.json").await.unwrap();
-    upload_photo(&officer, 0).await;
+    write("owner", json!({"cluster": "0a".repeat(16), "epoch": 1})).await;
+    let _process = serve(std::slice::from_ref(&node)).await;
+    is_refused(true).await;
+    assert!(!store.has("2029/identity-v1.json").await);
 
-    cluster.raise_level(10).await;
+    write("owner", json!({"cluster": recorded["backup"]["cluster"], "epoch": 1})).await;
     wait::until("an identity", async || store.has("2029/identity-v1.json").await.then_some(())).await;
-    upload_photo(&officer, 1).await;
-    write("identity", json!({"id": "0b".repeat(16)}).to_string().into()).await;
-    wait::until("a refusal", async || {
-        (officer.upload("image/jpeg", photo(9, (64, 48))).await.status == 503).then_some(())
-    })
-    .await;
+    is_refused(false).await;
+    write("identity", json!({"id": "0b".repeat(16)})).await;
+    is_refused(true).await;
 }

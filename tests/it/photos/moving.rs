@@ -125,9 +125,7 @@ async fn photos_stored_by_a_release_without_buckets_migrate_to_the_bucket() {
         names.filter(|name| name.len() == 64).collect::<Vec<_>>()
     };
     let (before, _process) = (names(), serve(std::slice::from_ref(&node)).await);
-    for words in [&["level", "raise", "--all", "--yes"][..], &["attachments", "move", "--to", "bucket"]] {
-        run(command().args(words).args(["--ops", &node.ops])).await.expect_code(0);
-    }
+    run(command().args(["attachments", "move", "--to", "bucket", "--ops", &node.ops])).await.expect_code(0);
     assert!(!before.is_empty() && names().is_empty(), "{before:?}");
     let http = client::trusting(&fs::read(folder.path().join("authority/ca.pem")).unwrap());
     for name in before {

@@ -11,9 +11,9 @@ use tokio::process::Command;
 
 const NUMBERS: [&str; 2] = [NUMBER, "+628570000002"];
 
-async fn cluster(mut environment: Vec<(String, String)>, level: Option<u32>) -> Cluster {
+async fn cluster(mut environment: Vec<(String, String)>) -> Cluster {
     environment.push(("RAKIT_SMS_NUMBERS".to_owned(), NUMBERS.join(",")));
-    let cluster = Cluster::create(&std::env::temp_dir(), 1, environment, level).await;
+    let cluster = Cluster::with_settings(&std::env::temp_dir(), 1, environment).await;
     cluster.load(&VILLAGES).await;
     cluster
 }
@@ -27,7 +27,7 @@ async fn define(cluster: &Cluster, accounts: &[Value]) {
 #[ignore = "needs a browser, clamd and Gammu"]
 async fn entry_app_fetches_the_receipt_of_an_sms_form_when_back_online() {
     let scanner = Clamd::start().await.unwrap();
-    let cluster = cluster(vec![scanner.setting()], None).await;
+    let cluster = cluster(vec![scanner.setting()]).await;
     sms::add_gateway_account(&cluster).await;
     let village = VILLAGES[0].0;
     let [officer, auditor] = [("kpps", "officer"), ("pengawas", "auditor")].map(
@@ -55,7 +55,7 @@ async fn entry_app_fetches_the_receipt_of_an_sms_form_when_back_online() {
 #[tokio::test]
 #[ignore = "needs Poppler"]
 async fn account_reimport_adds_sms_codes_to_the_printed_sheets() {
-    let cluster = cluster(Vec::new(), Some(7)).await;
+    let mut cluster = Cluster::single_with_register().await;
     // Create more accounts than fit on one page of the account list. Their names (`m0`, `m1`, ...) sort between the
     // usernames that are imported below.
     let other = |number| json!({"username": format!("m{number}"), "code_digest": "ab".repeat(32), "role": "officer", "scope": "32"});
@@ -64,7 +64,7 @@ async fn account_reimport_adds_sms_codes_to_the_printed_sheets() {
     let codes = cluster.folder().join("kode");
     let rows = format!("z,officer,{village}\nkpps,officer,{station}\npembaca,reviewer,{village}");
     let table = cluster.write("akun.csv", &format!("username,role,scope\n{rows}\n"));
-    let sheet = async || {
+    let sheet = async |cluster: &Cluster| {
         cluster
             .rakit(&["import", "accounts", &table, "--codes", codes.to_str().unwrap()])
             .await
@@ -72,14 +72,14 @@ async fn account_reimport_adds_sms_codes_to_the_printed_sheets() {
         let text = run(Command::new("pdftotext").arg(codes.join("kode-310101.pdf")).arg("-")).await.stdout;
         (text.replace([' ', '\n'], ""), std::fs::read_to_string(codes.join("kode.csv")).unwrap())
     };
-    let add = async |name: &str| {
+    let add = async |cluster: &Cluster, name: &str| {
         let arguments = ["accounts", "add", name, "--role", "officer", "--scope", station];
         cluster.rakit_json(&arguments).await.expect_code(0).json()
     };
-    let (before, list) = sheet().await;
-    assert!(!before.contains("SMS") && add("lama").await.get("sms_code").is_none(), "{before}");
-    cluster.raise_level_fully().await;
-    let (after, same_list) = sheet().await;
+    let (before, list) = sheet(&cluster).await;
+    assert!(!before.contains("SMS") && add(&cluster, "lama").await.get("sms_code").is_none(), "{before}");
+    cluster.restart_with(0, ("RAKIT_SMS_NUMBERS".to_owned(), NUMBERS.join(","))).await;
+    let (after, same_list) = sheet(&cluster).await;
     assert_eq!((after.matches("Tanpainternet").count(), &same_list), (2, &list), "{after}");
     assert!(
         NUMBERS.iter().all(|number| after.contains(number)) && after.contains("TPS(nomorTPS)"),
@@ -93,7 +93,7 @@ async fn account_reimport_adds_sms_codes_to_the_printed_sheets() {
         let number = account["accounts"][0]["number"].as_u64().unwrap();
         assert!(after.contains(&sms::printed_code(number, name, code)), "{name}: {after}");
     }
-    let new = add("baru").await;
+    let new = add(&cluster, "baru").await;
     let code =
         sms::printed_code(new["account"]["number"].as_u64().unwrap(), "baru", new["code"].as_str().unwrap());
     assert_eq!(new["sms_code"].as_str().unwrap().replace(' ', ""), code);

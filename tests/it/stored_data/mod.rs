@@ -1,6 +1,9 @@
 //! This build can open the data and backups that each release wrote (`tests/fixtures`). The data is intact, and queries
 //! return the answers that were recorded with that release.
 
+mod copies;
+mod killed;
+
 use std::fs;
 use std::path::Path;
 
@@ -31,11 +34,6 @@ async fn data_and_backups_of_every_release_stay_readable() {
         let (data, backup) = (folder.path().join("data"), folder.path().join("backup"));
         let checked = rakit(["fsck", text(&data), "--json"]).await.expect_code(0).json();
         assert_eq!(checked["hash"], recorded["state_hash"], "{}: {checked}", release.version);
-        let verified = rakit(["backup", "verify", text(&backup), "--json"]).await.expect_code(0).json();
-        // Compare only the recorded keys: a later release may add others, such as `photos`.
-        for (key, value) in recorded["backup"].as_object().unwrap() {
-            assert_eq!(&verified[key], value, "{}: {key}", release.version);
-        }
         restored(&backup, &recorded).await;
         went_on(folder.path(), &recorded).await;
     }
@@ -44,34 +42,46 @@ async fn data_and_backups_of_every_release_stay_readable() {
 /// Unpacks a release's `data` and `backup` directories into `folder`. Returns the API responses that were recorded with
 /// that release.
 pub(crate) async fn unpack(release: &releases::Release, folder: &Path) -> Value {
-    let (packed, recorded) = release.fixture();
-    let recorded =
-        fs::read_to_string(&recorded).unwrap_or_else(|error| panic!("{}: {error}", recorded.display()));
-    run(Command::new("tar").args(["-xzf", text(&packed), "-C", text(folder)])).await.expect_code(0);
-    serde_json::from_str(&recorded).unwrap()
+    extract(&release.fixture(".tar.gz"), folder).await;
+    read_json(&release.fixture(".json"))
 }
 
-/// Checks that answers equal the recorded ones, except for the keys in `but_for`. Also checks that the transparency log
-/// has the recorded size and root.
-async fn answers_as(node: &Node, http: &reqwest::Client, recorded: &Value, but_for: &[&str]) {
+/// Unpacks one of a release's further fixtures, such as `killed`, into `folder`. Returns what was recorded with it.
+pub(crate) async fn unpack_part(release: &releases::Release, part: &str, folder: &Path) -> Value {
+    extract(&release.fixture(&format!("-{part}.tar.xz")), folder).await;
+    read_json(&folder.join("expected.json"))
+}
+
+async fn extract(archive: &Path, folder: &Path) {
+    run(Command::new("tar").args(["-xf", text(archive), "-C", text(folder)])).await.expect_code(0);
+}
+
+fn read_json(path: &Path) -> Value {
+    let text = fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    serde_json::from_str(&text).unwrap()
+}
+
+/// Checks that the first node's answers equal the recorded ones, except for the keys in `but_for`.
+/// Also checks the transparency log's size and root, and recounts it.
+async fn answers_as(nodes: &[Node], recorded: &Value, but_for: &[&str]) {
+    let (node, http) = (&nodes[0], client::trusting(&[]));
+    for path in ["/log/checkpoint", "/log/totals"] {
+        let url = format!("{}{path}", node.public);
+        // Releases before 0.3.0 have no transparency log. Their forms enter it after the raise.
+        let size = recorded["log"]["size"].as_str().map(|size| size.parse().unwrap());
+        wait::signed_note(&http, &url, nodes.len(), size).await;
+        let signed = client::send(http.get(url)).await.unwrap().text;
+        assert!(size.is_none() || signed.lines().nth(2) == recorded["log"]["root"].as_str(), "{signed}");
+    }
     for (path, before) in recorded["answers"].as_object().unwrap() {
         let answer = client::send(http.get(format!("{}{path}", node.public))).await.unwrap();
         let mut now = answer.expect_status(200).json();
         remove_added(&mut now, before);
         assert_eq!(without(now, but_for), without(before.clone(), but_for), "{path}");
     }
-    // Releases before 0.3.0 have no transparency log.
-    let Some(tree) = recorded.get("log") else { return };
-    for path in ["/log/checkpoint", "/log/totals"] {
-        let signed = wait::until(path, async || {
-            let answer = client::send(http.get(format!("{}{path}", node.public))).await.ok()?;
-            (answer.status == 200).then_some(answer.text)
-        })
-        .await;
-        let lines: Vec<&str> = signed.lines().collect();
-        assert_eq!(&json!({"size": lines[1], "root": lines[2]}), tree, "{path}");
-    }
-    rakit(["verify", "results", &node.public]).await.expect_code(0);
+    let keys = node.dir.join("keys");
+    write_file(&keys, &client::send(http.get(format!("{}/log/keys", node.public))).await.unwrap().text);
+    rakit(["verify", "results", &node.public, "--keys", text(&keys)]).await.expect_code(0);
 }
 
 /// Removes the fields of [`ADDED`] wherever the recorded response lacks them.
@@ -90,19 +100,30 @@ fn remove_added(now: &mut Value, before: &Value) {
 
 /// Prepares a node that runs the current build on the unpacked data. The node's CA is in `folder/authority`.
 pub(crate) async fn node_on(folder: &Path, recorded: &Value) -> Node {
-    let (made, port) = (folder.join("made"), kit::ports::free(1).unwrap());
-    let mut nodes = node::init(&path_of("rakit"), (&made, "rakit"), (1, port), &[]).await.unwrap();
+    nodes_on(folder, &[("data".to_owned(), &recorded["backup"])]).await.remove(0)
+}
+
+/// Like [`node_on`], for each data directory with its `cluster` and `node`. The nodes get new ports.
+async fn nodes_on(folder: &Path, stored: &[(String, &Value)]) -> Vec<Node> {
+    let (made, authority) = (folder.join("made"), folder.join("authority"));
+    let port = kit::ports::free(stored.len().try_into().unwrap()).unwrap();
+    let mut nodes = node::init(&path_of("rakit"), (&made, "rakit"), (stored.len(), port), &[]).await.unwrap();
+    authorise(&authority, stored[0].1["cluster"].as_str().unwrap()).await;
+    let address =
+        |place: usize| format!("{}=127.0.0.1:{}", stored[place].1["node"], kit::ports::of(port, place)[2]);
+    let overrides = (0..stored.len()).map(address).collect::<Vec<_>>().join(",");
     // Combine a new node's settings and ports with the old node's data and identity.
-    let (directory, authority) = (made.join("node-1"), folder.join("authority"));
-    for part in ["data", "tls"] {
-        fs::remove_dir_all(directory.join(part)).unwrap();
+    for (node, (data, identity)) in nodes.iter_mut().zip(stored) {
+        for part in ["data", "tls"] {
+            fs::remove_dir_all(node.dir.join(part)).unwrap();
+        }
+        fs::rename(folder.join(data), node.dir.join("data")).unwrap();
+        let (id, certificates) = (identity["node"].to_string(), node.dir.join("tls"));
+        let words = ["ca", "issue", "--dir", text(&authority), "--node", &id, "--host", "127.0.0.1", "--out"];
+        rakit(words.into_iter().chain([text(&certificates)])).await.expect_code(0);
+        node.environment.push(("RAKIT_LISTENERS_PEER_OVERRIDES".to_owned(), overrides.clone()));
     }
-    fs::rename(folder.join("data"), directory.join("data")).unwrap();
-    authorise(&authority, recorded["backup"]["cluster"].as_str().unwrap()).await;
-    let (id, certificates) = (recorded["backup"]["node"].to_string(), directory.join("tls"));
-    let words = ["ca", "issue", "--dir", text(&authority), "--node", &id, "--host", "127.0.0.1", "--out"];
-    rakit(words.into_iter().chain([text(&certificates)])).await.expect_code(0);
-    nodes.remove(0)
+    nodes
 }
 
 /// Starts the current build on an earlier release's data. It must give the recorded answers, serve the photos and
@@ -111,7 +132,7 @@ async fn went_on(folder: &Path, recorded: &Value) {
     let nodes = [node_on(folder, recorded).await];
     let (_processes, served) = (serve(&nodes).await, &nodes[0]);
     let http = client::trusting(&fs::read(folder.join("authority/ca.pem")).unwrap());
-    answers_as(served, &http, recorded, &MOMENT).await;
+    answers_as(&nodes, recorded, &MOMENT).await;
     // The fixture's log time is old, and sign-ins fail until log time has caught up with the clock. So the test write
     // is a complaint, which needs no sign-in.
     let path = format!("/api/v1/stations/{}/complaints", country::stations()[1]);
@@ -147,20 +168,19 @@ async fn authorise(directory: &Path, cluster: &str) {
     run(&mut openssl).await.expect_code(0);
 }
 
-/// Restores an earlier release's backup with the current build, and checks that the answers equal the recorded ones.
+/// Verifies and restores an earlier release's backup, and checks that the answers equal the recorded ones.
 async fn restored(backup: &Path, recorded: &Value) {
+    let verified = rakit(["backup", "verify", text(backup), "--json"]).await.expect_code(0).json();
+    // Compare only the recorded keys: a later release may add others, such as `photos`.
+    for (key, value) in recorded["backup"].as_object().unwrap() {
+        assert_eq!(&verified[key], value, "{key} of {verified}");
+    }
     let folder = tempfile::tempdir().unwrap();
     let (made, port) = (folder.path().join("made"), kit::ports::free(3).unwrap().to_string());
     let words = ["restore", text(backup), "--cluster-dir", text(&made), "--base-port", &port, "--json"];
     let served = node::parse(&path_of("rakit"), &rakit(words).await.expect_code(0).stdout).unwrap();
     let _processes = serve(&served).await;
-    let http = client::trusting(&fs::read(folder.path().join("made/ca/ca.pem")).unwrap());
-    if recorded.get("log").is_some() {
-        for path in ["/log/checkpoint", "/log/totals"] {
-            wait::signed_note(&http, &format!("{}{path}", served[0].public), served.len(), None).await;
-        }
-    }
-    answers_as(&served[0], &http, recorded, &[&MOMENT[..], &PHOTO].concat()).await;
+    answers_as(&served, recorded, &[&MOMENT[..], &PHOTO].concat()).await;
 }
 
 /// Removes these keys at any depth.

@@ -63,8 +63,7 @@ pub async fn init(
     init_at(program, place, size, hosts, None).await
 }
 
-/// Like [`init`], but starts the cluster at the given feature level. `None` selects the program's default. Releases up
-/// to 0.3.0 have no `--level`, and always start at feature level 1.
+/// Like [`init`], but starts the cluster at the given feature level. `None` selects the program's default.
 pub async fn init_at(
     program: &Path,
     (dir, name): (&Path, &str),
@@ -78,10 +77,7 @@ pub async fn init_at(
     init.args(["--nodes", &nodes.to_string(), "--base-port", &base_port.to_string()]);
     init.args(hosts.iter().flat_map(|host| ["--host", host]));
     if let Some(level) = level {
-        let help = command::run(&mut command::rakit(program, ["init", "--help"]), wait::PATIENCE).await?;
-        if help.stdout.contains("--level") {
-            init.args(["--level", &level.to_string()]);
-        }
+        init.args(["--level", &level.to_string()]);
     }
     init.arg("--cluster-dir").arg(dir).arg("--admin-password-file").arg(password);
     let output = command::run(&mut init, wait::PATIENCE).await?;
