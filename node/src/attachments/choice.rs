@@ -14,15 +14,10 @@ use tally::storage::Storage;
 
 use super::clones::CloneCheck;
 use super::ownership::{Ownership, refuse_claim};
-use super::{AttachmentStore, WATCH_INTERVAL};
+use super::{AttachmentStore, WATCH_INTERVAL, bucket_error};
 
 /// How long the alarm stays on after a timeout while checking that a form's attachment is stored.
 const SLOW_ALARM_TIME: Duration = Duration::from_mins(1);
-
-#[expect(clippy::needless_pass_by_value, reason = "`map_err` passes the error by value")]
-pub(super) fn bucket_error(cause: impl ToString) -> OperationError {
-    OperationError::Precondition(texts::bucket_failing(cause.to_string()))
-}
 
 pub(super) fn summary(progress: &ScrubProgress) -> BucketScrub {
     let (running, last) = (progress.running, progress.last);

@@ -7,17 +7,12 @@
 //! Invariant: neither copy can know which is the original. So after a report, neither removes a photo or changes a
 //! verdict until an operator takes the bucket over. A new process first leaves the other copy time to report.
 
-use std::time::Duration;
-
 use bucket::{Bucket, BucketError, CloneReport, Presence};
 use cluster::ReadMode;
 use tokio::time::{Instant, sleep};
 
 use super::ownership::if_intact;
-use super::{AttachmentStore, TICK, WATCH_INTERVAL, unavailable};
-
-/// Time in which a running node reacts to a changed note: two rounds of its watch, and one to spare.
-pub(super) const REACTION_TIME: Duration = WATCH_INTERVAL.saturating_mul(3);
+use super::{AttachmentStore, REACTION_TIME, TICK, unavailable};
 
 #[derive(Clone, Default)]
 pub(super) enum CloneCheck {

@@ -18,7 +18,7 @@ mod scrub;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api_reads::ports::Scratch;
+use api_reads::ports::{OperationError, Scratch};
 use bucket::{Bucket, BucketError, Folder, Page, ScrubProgress};
 use cluster::Cluster;
 use node_setup::settings::Settings;
@@ -45,6 +45,8 @@ const RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// Interval for reading the bucket's notes and the file with its key. The reads also detect an outage while there are
 /// no uploads.
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
+/// Time in which a running node reacts to a changed note: two rounds of its watch, and one to spare.
+const REACTION_TIME: Duration = WATCH_INTERVAL.saturating_mul(3);
 /// Longest interval for rewriting a note that keeps changing. A bucket with versioning keeps every write.
 const REWRITE_INTERVAL_MAX: Duration = Duration::from_mins(5);
 
@@ -199,4 +201,9 @@ fn unavailable(error: impl ToString) -> BucketError {
 async fn throttle(count: usize, bytes: u64, bytes_per_s: u64) {
     let cost = bytes + 4_096 * tally::units::to_u64(count);
     tokio::time::sleep(Duration::from_micros(cost * 1_000_000 / bytes_per_s.max(1))).await;
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "`map_err` passes the error by value")]
+fn bucket_error(cause: impl ToString) -> OperationError {
+    OperationError::Precondition(texts::bucket_failing(cause.to_string()))
 }

@@ -18,10 +18,8 @@ use tally::storage::{Storage, StorageChoice};
 use texts::Language::English;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::choice::bucket_error;
-use super::clones::REACTION_TIME;
 use super::find::find_in_bucket;
-use super::{AttachmentStore, BACKGROUND_MAX, TICK, unavailable};
+use super::{AttachmentStore, BACKGROUND_MAX, REACTION_TIME, TICK, bucket_error, unavailable};
 
 const OWNER_MISSING: &str =
     "the bucket has no owner-v1.json: bucket.url or bucket.endpoint is wrong, or the bucket was emptied";
