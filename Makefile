@@ -27,14 +27,11 @@ huge_pages := MALLOC_CONF=thp:always GLIBC_TUNABLES=glibc.malloc.hugetlb=1
 cargo := $(huge_pages) cargo
 cargo_flags := --workspace --locked
 nextest := cargo nextest run $(cargo_flags) --tests
-# Which released versions run beside the current code: version numbers, `newest` or `all`.
-RELEASES ?= newest
-export RAKIT_RELEASES = $(RELEASES)
 # `no` builds the package's program without the optimiser's counts.
 PGO ?= yes
-build_releases = $(huge_pages) .ci/releases $(CARGO_TARGET_DIR) $(RELEASES)
-# The newest release: nodes of it run beside those of what is here, and are upgraded from and to it.
-other = $(CARGO_TARGET_DIR)/releases/$(shell awk -F '"' '/^version *=/ { version = $$2 } END { print version }' tests/releases.toml)/rakit
+# The previous release: nodes of it run beside those of what is here, and are upgraded from and to it.
+previous = $(shell awk -F '"' '/^version *=/ { version = $$2 } END { print version }' tests/releases.toml)
+other = $(CARGO_TARGET_DIR)/releases/$(previous)/rakit
 # The output of all tests (.config/nextest.toml), and its lines about what this machine lacks.
 report := target/nextest/ci/junit.xml
 skipped = { grep -ohs 'SKIPPED[^<]*' $(report) || true; } | sed "s/&quot;/\"/g; s/&apos;/'/g; s/&gt;/>/g; s/&lt;/</g; s/&amp;/\&/g" | sort -u
@@ -99,12 +96,9 @@ test: runner build-tests ## the store: unit tests, simulation, old data and real
 acceptance: build-tests releases servers ## tests with browsers, proxies, scanner, object store, systemd, SMS and the last release
 	$(call run_tests,--ignore-default-filter -E 'binary_id(tests::it) - default() - group(long) - test(/^tidy::/) | test(kiosk_agrees_with_the_model)' $(ARGS))
 
-# The tests of releases run here again, with one that lacks the newest feature levels.
-long: RELEASES = 0.3.0 newest
-long: build-tests servers ## the longest tests, which `.ci/run` leaves out; ARGS="--partition count:1/2"
+long: build-tests releases servers ## the longest tests, which `.ci/run` leaves out; ARGS="--partition count:1/2"
 	@.ci/setup long
-	$(build_releases)
-	$(call run_tests,--ignore-default-filter -E 'group(long) | binary_id(tests::it) & test(/^(photos::)?releases::/)' $(ARGS))
+	$(call run_tests,--ignore-default-filter -E 'group(long)' $(ARGS))
 
 check: fmt clippy javascript tidy deny doc ## everything about the code that is not a test of what it does
 
@@ -156,7 +150,7 @@ chaos soak: bin := $(production)
 
 chaos: optimised releases ## every fault on real processes and 300 simulated runs, two hours; ARGS="--seed 2 --dir DIR"
 	@.ci/setup measure
-	$(MAKE) long RELEASES=all ARGS=releases::
+	$(MAKE) acceptance ARGS=releases::
 	$(bin)/rakit-chaos crash --rounds 200 $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 5 --fault hang-leader $(ARGS)
 	$(bin)/rakit-chaos crash --rounds 3 --fault pause-leader $(ARGS)
@@ -208,8 +202,8 @@ release: package-program ## binary, archive, Debian package and checksums in tar
 	@.ci/setup release
 	.ci/release $(production) $(CARGO_TARGET_DIR)/dist
 
-releases: compilers ## build the newest released version from its commit; RELEASES=all builds every one
-	$(build_releases)
+releases: compilers ## build the previous release from its commit
+	$(huge_pages) .ci/releases $(CARGO_TARGET_DIR) $(previous)
 
 doctor: build servers ## what fault injection this machine allows
 	$(bin)/rakit-chaos doctor $(ARGS)

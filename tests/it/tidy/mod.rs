@@ -7,6 +7,7 @@ mod documents;
 mod edges;
 mod features;
 mod layout;
+mod levels;
 mod sources;
 
 use std::path::{Path, PathBuf};

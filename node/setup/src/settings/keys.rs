@@ -68,7 +68,7 @@ pub const KEYS: [&str; 59] = [
     "telemetry.otlp_percent",
 ];
 /// Known variables that are not settings: commands and tests read them, or a rollout passes them to its hook.
-const OTHER_VARIABLES: [&str; 12] = [
+const OTHER_VARIABLES: [&str; 11] = [
     "RAKIT_CLUSTER",
     "RAKIT_HOST",
     "RAKIT_NAMES_FROM_ZERO",
@@ -76,7 +76,6 @@ const OTHER_VARIABLES: [&str; 12] = [
     "RAKIT_OPS",
     "RAKIT_PASSWORD",
     "RAKIT_RELEASE",
-    "RAKIT_RELEASES",
     "RAKIT_SEND_BODY",
     "RAKIT_SEND_HEADER",
     "RAKIT_SEND_URL",
