@@ -90,7 +90,7 @@ pictures: build servers ## renew the manual's pictures from a demo
 unit: runner ## unit tests; CRATE=api runs those of one crate
 	$(nextest) -E 'package($(or $(CRATE),*)) - binary_id(tests::it)' $(ARGS)
 
-test: runner build-tests ## the store: unit tests, simulation, old data and real clusters; needs no root, server or browser
+test: runner build-tests ## every crate: unit tests, simulation, old data and real clusters; needs no root, server or browser
 	$(call run_tests,$(ARGS))
 
 acceptance: build-tests releases servers ## tests with browsers, proxies, scanner, object store, systemd, SMS and the last release
