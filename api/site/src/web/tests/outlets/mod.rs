@@ -66,7 +66,7 @@ fn for_each_case(check: impl Fn(Case)) {
             ..ProptestConfig::default()
         })
     };
-    runner(16).run(&histories::steps(), |history| visit(histories::play(&history))).unwrap();
+    runner(32).run(&histories::steps(), |history| visit(histories::play(&history))).unwrap();
     let bytes = prop::collection::vec(any::<u8>(), 1_500);
     runner(4).run(&bytes, |bytes| visit(histories::play_fuzzed(&bytes))).unwrap();
 }
