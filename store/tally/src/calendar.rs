@@ -3,6 +3,8 @@
 //! Invariant: the zone follows from the region code, so all nodes and pages agree. The zones have no daylight saving
 //! time.
 
+use jiff::{SignedDuration, civil};
+
 use crate::ids::LogTime;
 use crate::region::{Level, RegionCode, StationCode};
 
@@ -13,22 +15,11 @@ const DAY_MS: u64 = 24 * HOUR_MS;
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Day(pub u32);
 
-/// `YYYY-MM-DD`.
+/// `YYYY-MM-DD`, at most `9999-12-31`. The text enters the replicated state, so it must never change.
 impl core::fmt::Display for Day {
     fn fmt(&self, formatter: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        let leap =
-            |year: u32| year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
-        let mut days = self.0;
-        for year in 1970..=9999_u32 {
-            let lengths = [31, if leap(year) { 29 } else { 28 }, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
-            for (month, length) in (1_u8..).zip(lengths) {
-                let Some(rest) = days.checked_sub(length) else {
-                    return write!(formatter, "{year}-{month:02}-{:02}", days + 1);
-                };
-                days = rest;
-            }
-        }
-        formatter.write_str("9999-12-31")
+        let elapsed = SignedDuration::from_hours(24 * i64::from(self.0));
+        write!(formatter, "{}", civil::date(1970, 1, 1).saturating_add(elapsed))
     }
 }
 
@@ -88,6 +79,15 @@ mod tests {
     use super::{Day, local_hour};
     use crate::ids::LogTime;
     use crate::region::StationCode;
+
+    #[test]
+    fn day_is_written_as_a_date_up_to_the_year_9999() {
+        for (day, text) in
+            [(0, "1970-01-01"), (19_782, "2024-02-29"), (2_932_895, "9999-12-30"), (u32::MAX, "9999-12-31")]
+        {
+            assert_eq!(alloc::format!("{}", Day(day)), text);
+        }
+    }
 
     #[test]
     fn local_hour_follows_station_time_zone() {

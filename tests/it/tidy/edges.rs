@@ -167,8 +167,9 @@ const FENCES: &[(&str, &[&str])] = &[
 ];
 
 /// The libraries that `tally` may use. None adds a clock, randomness or hash order: `indexmap` iterates in insertion
-/// order, and `rustc-hash` has no random seed.
-const TALLY_LIBRARIES: &[&str] = &["indexmap", "rustc-hash", "sha2", "thiserror", "tlog", "typed-arena"];
+/// order, `jiff` has no clock without `std`, and `rustc-hash` has no random seed.
+const TALLY_LIBRARIES: &[&str] =
+    &["indexmap", "jiff", "rustc-hash", "sha2", "thiserror", "tlog", "typed-arena"];
 
 fn packages() -> Vec<Value> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
