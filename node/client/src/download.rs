@@ -3,6 +3,7 @@
 //! Invariant: a returned file is complete. If a transfer breaks off, the partial file is discarded and the download
 //! restarts at the next node.
 
+use std::collections::BTreeSet;
 use std::fs::Permissions;
 use std::io::{self, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
@@ -10,10 +11,11 @@ use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use api_contract::client::{ClientSettings, Endpoints, Transport as _, retry_after_s};
 use api_contract::error::ProblemBody;
 use bytes::Bytes;
 use flate2::write::GzDecoder;
-use http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, IF_NONE_MATCH, RETRY_AFTER};
+use http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, IF_NONE_MATCH};
 use http::{HeaderMap, Request, StatusCode};
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -26,10 +28,9 @@ use crate::transport::{HttpTransport, transport_error};
 
 /// Longest wait for the next piece of a file.
 const PIECE_MAX: Duration = Duration::from_secs(30);
-/// Pause between attempts, unless a node sends `Retry-After`.
-const PAUSE: Duration = Duration::from_secs(1);
-/// Upper limit for `Retry-After`.
-const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// Backoff of a node, unless it sends `Retry-After`.
+const BACKOFF_MS: u64 = 1_000;
+const RETRY_AFTER_S_MAX: u64 = 10;
 const REFUSAL_BYTES_MAX: usize = 64 * 1024;
 
 #[derive(Clone, Copy, Debug)]
@@ -66,7 +67,8 @@ pub enum DownloadError {
 enum AttemptError {
     /// The node could not be reached or did not answer in time. A retry may succeed.
     Unreachable(String),
-    RetryAfter(String, Duration),
+    /// The node asks for a retry, after at least this many seconds.
+    RetryAfter(String, u64),
     /// This node failed; another may succeed.
     NodeFailed(DownloadError),
     Final(DownloadError),
@@ -83,7 +85,7 @@ impl AttemptError {
 
     /// The response began, but its body is incomplete.
     fn truncated(why: impl std::fmt::Display) -> Self {
-        Self::RetryAfter(why.to_string(), PAUSE)
+        Self::RetryAfter(why.to_string(), 0)
     }
 }
 
@@ -95,7 +97,7 @@ pub fn write_failure(path: &Path, error: &io::Error) -> Failure {
 /// The nodes that files are fetched from.
 pub struct Downloads {
     transport: HttpTransport,
-    endpoints: Vec<String>,
+    settings: ClientSettings,
     /// Index of the endpoint that the next download tries first, usually the one that answered last.
     preferred: AtomicUsize,
     silence_max: Duration,
@@ -106,7 +108,12 @@ impl Downloads {
     /// `silence_max`, even if its overall timeout (`patience`) is longer.
     pub fn new(transport: HttpTransport, endpoints: Vec<String>, silence_max: Duration) -> Self {
         let endpoints = endpoints.into_iter().map(|base| base.trim_end_matches('/').to_owned()).collect();
-        Self { transport, endpoints, preferred: AtomicUsize::new(0), silence_max }
+        let settings = ClientSettings {
+            backoff_first_ms: BACKOFF_MS,
+            backoff_ms_max: BACKOFF_MS,
+            ..ClientSettings::new(endpoints)
+        };
+        Self { transport, settings, preferred: AtomicUsize::new(0), silence_max }
     }
 
     /// Tries the nodes in turn until one delivers the file. Calls `on_chunk` with the size of each chunk.
@@ -115,13 +122,27 @@ impl Downloads {
         options: DownloadRequest<'_>,
         on_chunk: impl Fn(u64),
     ) -> Result<Download, DownloadError> {
-        let (began, mut responded_at) = (Instant::now(), Instant::now());
-        let first = self.preferred.load(Ordering::Relaxed);
-        // `failed_nodes` and `longest` (the longest retry delay) are reset after each pass over all nodes.
-        let (mut why, mut failed_nodes, mut longest) = (String::new(), 0_usize, Duration::ZERO);
-        let nodes = self.endpoints.iter().enumerate().cycle().skip(first);
-        for (tried, (position, base)) in (1_usize..).zip(nodes) {
-            let pause = match self.attempt(base, options, &on_chunk).await {
+        let count = self.settings.endpoints.len();
+        let mut endpoints = Endpoints::new(&self.settings, self.preferred.load(Ordering::Relaxed));
+        let began = Instant::now();
+        let mut responded_at = began;
+        // The nodes whose last attempt got no response, and those whose last response was a failure.
+        let mut silent = BTreeSet::new();
+        let mut failing = BTreeSet::new();
+        let mut why = String::new();
+        while let Some((position, wait_ms)) = endpoints.next(self.transport.now_ms()) {
+            let wait = Duration::from_millis(wait_ms);
+            let is_silent = silent.len() == count && responded_at.elapsed() + wait >= self.silence_max;
+            if is_silent || (endpoints.all_failed() && began.elapsed() + wait >= options.patience) {
+                break;
+            }
+            if wait_ms > 0 {
+                sleep(wait).await;
+            }
+            let base = &self.settings.endpoints[position];
+            silent.remove(&position);
+            failing.remove(&position);
+            let retry_after_s = match self.attempt(base, options, &on_chunk).await {
                 Ok(download) => {
                     self.preferred.store(position, Ordering::Relaxed);
                     return Ok(download);
@@ -130,37 +151,28 @@ impl Downloads {
                     self.preferred.store(position, Ordering::Relaxed);
                     return Err(failure);
                 }
-                Err(AttemptError::NodeFailed(failure)) => {
-                    responded_at = Instant::now();
-                    failed_nodes += 1;
-                    if failed_nodes >= self.endpoints.len() {
-                        return Err(failure);
-                    }
-                    Duration::ZERO
-                }
                 Err(AttemptError::Unreachable(cause)) => {
                     // This node may be hung, so later downloads start at the next node.
-                    self.preferred.store((position + 1) % self.endpoints.len(), Ordering::Relaxed);
+                    self.preferred.store(position + 1, Ordering::Relaxed);
                     why = format!("{base}: {cause}");
-                    PAUSE
+                    silent.insert(position);
+                    0
                 }
-                Err(AttemptError::RetryAfter(cause, pause)) => {
+                Err(AttemptError::NodeFailed(failure)) => {
+                    responded_at = Instant::now();
+                    failing.insert(position);
+                    if failing.len() == count {
+                        return Err(failure);
+                    }
+                    0
+                }
+                Err(AttemptError::RetryAfter(cause, seconds)) => {
                     responded_at = Instant::now();
                     why = format!("{base}: {cause}");
-                    pause
+                    seconds
                 }
             };
-            longest = longest.max(pause);
-            if !tried.is_multiple_of(self.endpoints.len()) {
-                // Try the next node at once, so that a hung or overloaded node does not block the download.
-                continue;
-            }
-            let over = |since: Instant, most| since.elapsed() + longest >= most;
-            if over(responded_at, self.silence_max) || over(began, options.patience) {
-                break;
-            }
-            sleep(longest).await;
-            (failed_nodes, longest) = (0, Duration::ZERO);
+            endpoints.failed(position, self.transport.now_ms(), retry_after_s, self.transport.random());
         }
         Err(DownloadError::TimedOut(why))
     }
@@ -231,7 +243,6 @@ async fn receive_body(
 
 async fn classify(mut response: reqwest::Response) -> AttemptError {
     let (status, headers) = (response.status(), response.headers().clone());
-    let wait = headers.get(RETRY_AFTER).and_then(|wait| wait.to_str().ok()?.parse().ok());
     let mut body = Vec::new();
     while let Ok(Ok(Some(piece))) = timeout(PIECE_MAX, response.chunk()).await {
         body.extend_from_slice(&piece);
@@ -245,7 +256,7 @@ async fn classify(mut response: reqwest::Response) -> AttemptError {
         |problem| format!("{}: {}", problem.code, translations::detail(&problem)),
     );
     if matches!(status, StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS) {
-        return AttemptError::RetryAfter(detail, wait.map_or(PAUSE, Duration::from_secs).min(PAUSE_MAX));
+        return AttemptError::RetryAfter(detail, retry_after_s(&headers).min(RETRY_AFTER_S_MAX));
     }
     let failure = DownloadError::Status { status, headers, detail };
     if status.is_server_error() { AttemptError::NodeFailed(failure) } else { AttemptError::Final(failure) }

@@ -74,12 +74,10 @@ pub fn settings(endpoints: Vec<String>, attempt: Duration) -> ClientSettings {
 /// Client settings for a single attempt at one node, with a timeout of `within`.
 pub fn once(endpoint: String, within: Duration) -> ClientSettings {
     let within_ms = units::millis(within);
-    let pause_ms = within_ms * 2;
     ClientSettings {
         attempt_ms: within_ms,
         deadline_ms: within_ms,
-        backoff_first_ms: pause_ms,
-        backoff_ms_max: pause_ms,
+        attempts_max: 1,
         ..ClientSettings::new(vec![endpoint])
     }
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use api_contract::client::Backoff;
 use tally::units;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
@@ -24,9 +25,7 @@ const BATCHES_MAX: usize = 6;
 /// Interval for checking the simulated clock.
 const TICK: Duration = Duration::from_millis(50);
 const REPORT_EVERY: Duration = Duration::from_secs(2);
-/// Shortest and longest pause between two attempts.
-const RETRY_MIN: Duration = Duration::from_millis(50);
-const RETRY_MAX: Duration = Duration::from_secs(1);
+const BACKOFF: Backoff = Backoff::new(50, 1_000);
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Ending {
@@ -217,7 +216,7 @@ async fn deliver<C: FormSink>(
     let forms = units::to_u64(batch.len());
     let mut delivered = BatchDelivery { stretch_end, forms, refused: 0, refusal: None };
     let mut left = batch;
-    let mut wait = RETRY_MIN;
+    let mut backoff = BACKOFF;
     loop {
         let endings = sink.submit(turn, &left).await;
         if let Some(endings) = endings.filter(|endings| endings.len() == left.len()) {
@@ -238,12 +237,11 @@ async fn deliver<C: FormSink>(
                 return delivered;
             }
             if left.len() < before {
-                wait = RETRY_MIN;
+                backoff.reset();
             }
         }
         turn += 1;
-        sleep(wait).await;
-        wait = (wait * 2).min(RETRY_MAX);
+        sleep(Duration::from_millis(backoff.next_ms())).await;
     }
 }
 

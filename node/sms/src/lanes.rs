@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use api_contract::client::Backoff;
+
 use super::sender::Sender;
 
 /// The period to which a sender's rate limit applies.
@@ -50,14 +52,15 @@ pub(super) struct Lanes {
     rate: usize,
     free_slots: usize,
     paused_until: u64,
-    backoff_ms: u64,
+    backoff: Backoff,
 }
 
 impl Lanes {
     /// `rate` limits the items per sender in ten minutes.
     pub(super) fn new(rate: usize, in_flight_max: usize) -> Self {
         let (queues, due) = (BTreeMap::new(), BTreeSet::new());
-        Self { queues, due, rate, free_slots: in_flight_max, paused_until: 0, backoff_ms: 0 }
+        let backoff = Backoff::new(BACKOFF_FIRST_MS, BACKOFF_MS_MAX);
+        Self { queues, due, rate, free_slots: in_flight_max, paused_until: 0, backoff }
     }
 
     pub(super) fn waiting(&self, sender: &Sender) -> usize {
@@ -96,15 +99,14 @@ impl Lanes {
         self.free_slots += 1;
         let not_before = match attempt {
             Attempt::Done(_) | Attempt::Invalid(_) => {
-                self.backoff_ms = 0;
+                self.backoff.reset();
                 self.remove_first(sender, now);
                 0
             }
             Attempt::Throttled(delay_ms) => now + (*delay_ms).clamp(BACKOFF_FIRST_MS, DELAY_MS_MAX),
             Attempt::Failed(_) => {
                 if now >= self.paused_until {
-                    self.backoff_ms = (self.backoff_ms * 2).clamp(BACKOFF_FIRST_MS, BACKOFF_MS_MAX);
-                    self.paused_until = now + self.backoff_ms;
+                    self.paused_until = now + self.backoff.next_ms();
                 }
                 self.paused_until
             }

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use http::{Method, StatusCode};
 use node_client::client::CallError;
 use node_client::transport::HttpTransport;
-use node_client::web::{BODY_BYTES_MAX, client, settings, transport};
+use node_client::web::{BODY_BYTES_MAX, settings, transport};
 use node_setup::failure::Failure;
 use node_setup::text;
 use tally::ids::{ContestId, LogTime};
@@ -27,9 +27,8 @@ use super::finding::{AuditError, Finding, FindingKind};
 const LIST_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// Timeout for one attempt to download the list of contests.
 const LIST_ATTEMPT_MS: u64 = 300_000;
-/// Maximum number of retries after a 429 response (rate limit), and the pause between them.
+/// Retries after a 429 response (rate limit). They take a minute.
 const THROTTLED_RETRIES_MAX: u32 = 60;
-const THROTTLED_PAUSE: Duration = Duration::from_secs(1);
 pub const IN_FLIGHT_MAX: usize = 8;
 
 enum Backend {
@@ -101,15 +100,13 @@ fn read_file(file: &Path, bytes_max: usize) -> Result<Option<Bytes>, Failure> {
 impl Site {
     /// A web site that can be reached at any of `urls`.
     pub fn web(transport: &HttpTransport, urls: &[String], patience: Duration) -> Self {
-        let limited = |bytes_max| transport.clone().with_body_max(bytes_max);
-        let [files, list] = [BODY_BYTES_MAX, LIST_BYTES_MAX].map(|max| client(limited(max), urls, patience));
-        // Disable retries by making the first backoff longer than the deadline.
-        let once = ClientSettings {
-            backoff_first_ms: u64::MAX,
-            backoff_ms_max: u64::MAX,
-            ..settings(urls, patience)
-        };
-        let probes = Client::new(Arc::new(limited(BODY_BYTES_MAX)), once);
+        let patient =
+            ClientSettings { throttled_retries_max: THROTTLED_RETRIES_MAX, ..settings(urls, patience) };
+        let client =
+            |bytes_max, settings| Client::new(Arc::new(transport.clone().with_body_max(bytes_max)), settings);
+        let files = client(BODY_BYTES_MAX, patient.clone());
+        let list = client(LIST_BYTES_MAX, patient.clone());
+        let probes = client(BODY_BYTES_MAX, ClientSettings { attempts_max: 1, ..patient });
         Self {
             name: urls.join(" "),
             backend: Backend::Web(Box::new(Clients { files, list, probes, patience })),
@@ -275,14 +272,7 @@ impl Site {
         call: Call,
     ) -> Result<SiteResponse, Failure> {
         let name = &self.name;
-        let (mut response, _) = client.send_for_any(&call).await.map_err(CallError::from)?;
-        for _ in 0..THROTTLED_RETRIES_MAX {
-            if response.status() != StatusCode::TOO_MANY_REQUESTS {
-                break;
-            }
-            tokio::time::sleep(THROTTLED_PAUSE).await;
-            (response, _) = client.send_for_any(&call).await.map_err(CallError::from)?;
-        }
+        let (response, _) = client.send_for_any(&call).await.map_err(CallError::from)?;
         let header = |name: &str| Some(response.headers().get(name)?.to_str().ok()?.to_owned());
         let (etag, encoding) = (header("etag"), header("content-encoding"));
         match response.status() {

@@ -17,15 +17,17 @@ use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, Response, Status
 use parking_lot::RwLock;
 use serde::de::DeserializeOwned;
 
+pub use retry::{Backoff, Endpoints, retry_after_s};
 pub use transport::{Transport, TransportError};
 
 use crate::error::ProblemBody;
 use crate::routes::Route;
-use retry::Endpoints;
 
 /// How long the client avoids a draining node, in milliseconds. Each response that reports the drain restarts this
 /// period. The period is short, because a draining node stops within seconds and restarts soon after.
 const DRAINING_MS: u64 = 5_000;
+/// The pause after a 429. The limits for each address free capacity within a second.
+const THROTTLED_PAUSE_MS: u64 = 1_000;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ClientSettings {
@@ -39,6 +41,10 @@ pub struct ClientSettings {
     /// First backoff before retrying a node, in milliseconds. Doubles with each failure.
     pub backoff_first_ms: u64,
     pub backoff_ms_max: u64,
+    /// A call gives up on a node after this many failed attempts.
+    pub attempts_max: u32,
+    /// How often a call is repeated after a 429, each time with a new deadline.
+    pub throttled_retries_max: u32,
 }
 
 impl ClientSettings {
@@ -50,6 +56,8 @@ impl ClientSettings {
             attempt_ms: 7_000,
             backoff_first_ms: 50,
             backoff_ms_max: 2_000,
+            attempts_max: u32::MAX,
+            throttled_retries_max: 0,
         }
     }
 }
@@ -241,11 +249,13 @@ impl<T: Transport> Client<T> {
     /// Like [`Self::send`], but returns a refusal as a response. For HTML pages, whose errors have no problem body.
     pub async fn send_for_any(&self, call: &Call) -> Result<(Response<Bytes>, u32), ClientError> {
         let transport = self.transport.as_ref();
-        let began_ms = transport.now_ms();
         let attempt_ms = call.attempt_ms.unwrap_or(self.settings.attempt_ms);
-        let ends_ms = began_ms.saturating_add(self.settings.deadline_ms.max(attempt_ms));
+        let deadline = || transport.now_ms().saturating_add(self.settings.deadline_ms.max(attempt_ms));
+        let mut ends_ms = deadline();
+        let mut throttled_retries_left = self.settings.throttled_retries_max;
         let draining = self.draining_until_ms.iter().map(|until_ms| until_ms.load(Ordering::Relaxed));
-        let mut endpoints = Endpoints::new(&self.settings, self.preferred.load(Ordering::Relaxed), draining);
+        let mut endpoints =
+            Endpoints::new(&self.settings, self.preferred.load(Ordering::Relaxed)).draining_until(draining);
         let mut attempts = 0_u32;
         // The next three variables record errors, one of which is reported if the deadline passes. A node's error
         // response (`answer`) takes priority, because it is more informative than a timeout.
@@ -269,6 +279,14 @@ impl<T: Transport> Client<T> {
             let outcome = self.attempt(call, position, left_ms).await?;
             self.connected.fetch_or(outcome.is_ok(), Ordering::Relaxed);
             let server_delay_s = match outcome {
+                Ok(response)
+                    if response.status() == StatusCode::TOO_MANY_REQUESTS && throttled_retries_left > 0 =>
+                {
+                    throttled_retries_left -= 1;
+                    transport.pause(THROTTLED_PAUSE_MS).await;
+                    ends_ms = deadline();
+                    continue;
+                }
                 Ok(response) if !is_node_failure(response.status()) => {
                     self.preferred.store(position, Ordering::Relaxed);
                     self.note_draining(position, response.headers());
@@ -350,11 +368,6 @@ fn refusal(status: StatusCode, body: &Bytes) -> ClientError {
         Ok(problem) => ClientError::Refused(Box::new(problem)),
         Err(_) => ClientError::Malformed(format!("status {status} without a problem body")),
     }
-}
-
-fn retry_after_s(headers: &HeaderMap) -> u64 {
-    let text = headers.get("retry-after").and_then(|value| value.to_str().ok());
-    text.and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
 fn call_response<V>(response: &Response<Bytes>, value: V, attempts: u32) -> CallResponse<V> {

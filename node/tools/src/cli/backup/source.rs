@@ -6,12 +6,13 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use api_contract::client::Transport as _;
+use api_contract::client::{Call, Client, ClientSettings, Transport as _};
 use api_contract::dto::epochs::Epochs;
 use api_contract::dto::text::parse_time;
 use bytes::Bytes;
-use http::header::{CONTENT_RANGE, RANGE};
-use http::{Request, Response, StatusCode};
+use http::header::CONTENT_RANGE;
+use http::{Method, Request, Response, StatusCode};
+use node_client::client;
 use node_client::output;
 use node_client::translations;
 use node_client::transport::HttpTransport;
@@ -30,7 +31,9 @@ const ANSWER_MAX: Duration = Duration::from_secs(40);
 /// large state.
 const PREPARING_ROUNDS_MAX: usize = 600;
 /// Attempts per chunk before the run fails. The next run resumes at that chunk.
-const ATTEMPTS_MAX: usize = 5;
+const ATTEMPTS_MAX: u32 = 5;
+/// With jitter, the attempts are one to two seconds apart.
+const BACKOFF_MS: u64 = 2_000;
 /// Nodes on releases up to 0.3.0 do not report whether the leader confirmed a backup. A backup from such a node counts
 /// as current if the node heard from the leader within this many milliseconds.
 const LEADER_AGE_MS_MAX: u64 = 5_000;
@@ -104,7 +107,7 @@ impl Source {
         directory: &BackupDirectory<RocksDisk>,
     ) -> Result<Backup, Failure> {
         if let Some(manifest) = directory.begun().map_err(|error| disk_failure(&error))? {
-            let answer = self.get(&format!("/api/v1/backup/{}", manifest.id), None).await?;
+            let answer = self.get(&format!("/api/v1/backup/{}", manifest.id)).await?;
             if answer.status() == StatusCode::OK
                 && *answer.body() == manifest.encode()
                 && is_confirmed(&answer)
@@ -117,14 +120,14 @@ impl Source {
 
     /// When a recovery or restore began `epoch`. `None` for the first epoch, and if the node cannot tell.
     pub(super) async fn start_of(&self, epoch: u64) -> Option<LogTime> {
-        let answer = self.get("/api/v1/cluster/epochs", None).await.ok()?;
+        let answer = self.get("/api/v1/cluster/epochs").await.ok()?;
         let Epochs { epochs } = serde_json::from_slice(answer.body()).ok()?;
         parse_time(&epochs.iter().find(|record| record.epoch == epoch)?.at)
     }
 
     /// The bucket that holds the cluster's photos. `None` if the nodes do, and if the node cannot tell.
     pub(super) async fn photo_bucket(&self) -> Option<String> {
-        let answer = self.get("/api/v1/attachments/storage", None).await.ok()?;
+        let answer = self.get("/api/v1/attachments/storage").await.ok()?;
         let status: serde_json::Value = serde_json::from_slice(answer.body()).ok()?;
         status.get("url")?.as_str().map(str::to_owned)
     }
@@ -133,7 +136,7 @@ impl Source {
         let (base, query) = (&self.base, if self.may_be_stale { "?stale=allow" } else { "" });
         let began = Instant::now();
         for _ in 0..PREPARING_ROUNDS_MAX {
-            let answer = self.get(&format!("/api/v1/backup{query}"), None).await?;
+            let answer = self.get(&format!("/api/v1/backup{query}")).await?;
             match answer.status() {
                 // The node prepared its backup for an earlier, interrupted run. It lacks newer forms, so ask again.
                 StatusCode::OK if confirmed_age(&answer) > Some(began.elapsed()) => {}
@@ -230,30 +233,28 @@ impl Source {
         offset: u64,
     ) -> Result<Bytes, ChunkError> {
         let path = format!("/api/v1/backup/{}/objects/{}", manifest.id, hex(&object.sha256));
-        let mut last = String::new();
-        for attempt in 0..ATTEMPTS_MAX {
-            if attempt > 0 {
-                tokio::time::sleep(PAUSE).await;
-            }
-            let answer = match self.get(&path, Some(offset)).await {
-                Ok(answer) => answer,
-                Err(failure) => {
-                    last = failure.text;
-                    continue;
-                }
-            };
-            if answer.status() == StatusCode::NOT_FOUND {
-                return Err(ChunkError::Gone);
-            }
-            let begins = format!("bytes {offset}-");
-            let place = answer.headers().get(CONTENT_RANGE).and_then(|place| place.to_str().ok());
-            let fits = place.is_some_and(|place| place.starts_with(&begins)) && !answer.body().is_empty();
-            if answer.status() == StatusCode::PARTIAL_CONTENT && fits {
-                return Ok(answer.into_body());
-            }
-            last = self.refused(&answer).text;
+        let call = Call::new(Method::GET, path).with_header("range", &format!("bytes={offset}-"));
+        let call = call.map_err(|error| Failure::usage(error.to_string()))?;
+        let attempt_ms = units::millis(ANSWER_MAX);
+        let settings = ClientSettings {
+            deadline_ms: u64::from(ATTEMPTS_MAX) * (attempt_ms + BACKOFF_MS),
+            attempt_ms,
+            backoff_first_ms: BACKOFF_MS,
+            backoff_ms_max: BACKOFF_MS,
+            attempts_max: ATTEMPTS_MAX,
+            throttled_retries_max: ATTEMPTS_MAX - 1,
+            endpoints: vec![self.base.clone()],
+        };
+        let sent = Client::new(Arc::clone(&self.transport), settings).send_for_any(&call).await;
+        let (answer, _) = sent.map_err(|error| self.interrupted(&client::failure(error).text))?;
+        let begins = format!("bytes {offset}-");
+        let place = answer.headers().get(CONTENT_RANGE).and_then(|place| place.to_str().ok());
+        let fits = place.is_some_and(|place| place.starts_with(&begins)) && !answer.body().is_empty();
+        match answer.status() {
+            StatusCode::PARTIAL_CONTENT if fits => Ok(answer.into_body()),
+            StatusCode::NOT_FOUND => Err(ChunkError::Gone),
+            _ => Err(self.interrupted(&self.refused(&answer).text).into()),
         }
-        Err(ChunkError::Failed(self.interrupted(&last)))
     }
 
     fn interrupted(&self, why: &str) -> Failure {
@@ -272,12 +273,8 @@ impl Source {
         if status == StatusCode::CONFLICT { Failure::precondition(text) } else { Failure::unavailable(text) }
     }
 
-    pub(super) async fn get(&self, path: &str, offset: Option<u64>) -> Result<Response<Bytes>, Failure> {
-        let mut request = Request::get(format!("{}{path}", self.base));
-        if let Some(offset) = offset {
-            request = request.header(RANGE, format!("bytes={offset}-"));
-        }
-        self.send(request).await
+    pub(super) async fn get(&self, path: &str) -> Result<Response<Bytes>, Failure> {
+        self.send(Request::get(format!("{}{path}", self.base))).await
     }
 
     pub(super) async fn send(&self, request: http::request::Builder) -> Result<Response<Bytes>, Failure> {

@@ -5,6 +5,7 @@
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use api_contract::client::Backoff;
 use cluster::{Clock as _, SystemClock};
 use node_client::output::Output;
 use node_setup::failure::Failure;
@@ -20,8 +21,7 @@ use crate::cli::backup::{list, take};
 /// A full backup is also due after this much log, which is a few hundred thousand forms.
 const LOG_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// The pause after a backup. It doubles with each failure.
-const PAUSE_MIN: Duration = Duration::from_secs(2);
-const PAUSE_MAX: Duration = Duration::from_mins(5);
+const BACKOFF: Backoff = Backoff::new(2_000, 5 * 60_000);
 
 pub(super) struct FullBackups {
     arguments: Arguments,
@@ -32,7 +32,7 @@ pub(super) struct FullBackups {
     /// Whether the log cannot continue before the next backup.
     is_awaited: bool,
     not_before: Instant,
-    pause: Duration,
+    backoff: Backoff,
     log_bytes: usize,
 }
 
@@ -45,7 +45,7 @@ impl FullBackups {
             due_at: None,
             is_awaited: false,
             not_before: Instant::now(),
-            pause: PAUSE_MIN,
+            backoff: BACKOFF,
             log_bytes: 0,
         }
     }
@@ -98,10 +98,13 @@ impl FullBackups {
     fn collect(&mut self, result: Result<(), Failure>) -> bool {
         let now = Instant::now();
         self.is_awaited = false;
-        self.pause = if result.is_ok() { PAUSE_MIN } else { (self.pause * 2).min(PAUSE_MAX) };
-        self.not_before = now + self.pause;
+        if result.is_ok() {
+            self.backoff.reset();
+        }
+        let pause = Duration::from_millis(self.backoff.next_ms());
+        self.not_before = now + pause;
         if let Err(failure) = result {
-            let seconds = self.pause.as_secs();
+            let seconds = pause.as_secs();
             print_error(&text!(
                 "peringatan: cadangan penuh gagal, dicoba lagi dalam {seconds} detik: {failure}",
                 "warning: a full backup failed, and is tried again in {seconds} s: {failure}"

@@ -180,7 +180,7 @@ async fn ask(source: &Source, tip: Option<&LogBatch>) -> Result<(Reading, bool),
     let base = &source.base;
     let last = tip.map(LogBatch::last);
     let after = last.map_or(i64::MAX.unsigned_abs(), |last| last.id.index);
-    let answer = source.get(&format!("{PATH}?after={after}"), None).await?;
+    let answer = source.get(&format!("{PATH}?after={after}")).await?;
     let is_fresh = leader_age_ms(&answer).is_some_and(|age| age <= LEADER_AGE_MS_MAX);
     if answer.status() != StatusCode::OK {
         return Err(source.refused(&answer));

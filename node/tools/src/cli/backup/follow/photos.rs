@@ -168,7 +168,7 @@ impl Session {
         let first = self.preferred.get();
         for place in (0..count).map(|step| (first + step) % count) {
             let source = &self.sources[place];
-            match source.get(path, None).await {
+            match source.get(path).await {
                 Ok(answer) if answer.status() == StatusCode::OK => {
                     self.preferred.set(place);
                     return Ok(Some(answer.into_body()));
