@@ -34,9 +34,6 @@ const PREPARING_ROUNDS_MAX: usize = 600;
 const ATTEMPTS_MAX: u32 = 5;
 /// With jitter, the attempts are one to two seconds apart.
 const BACKOFF_MS: u64 = 2_000;
-/// Nodes on releases up to 0.3.0 do not report whether the leader confirmed a backup. A backup from such a node counts
-/// as current if the node heard from the leader within this many milliseconds.
-const LEADER_AGE_MS_MAX: u64 = 5_000;
 const PAUSE: Duration = Duration::from_secs(1);
 
 enum ChunkError {
@@ -81,8 +78,7 @@ pub(super) fn leader_age_ms(answer: &Response<Bytes>) -> Option<u64> {
 }
 
 fn is_confirmed(answer: &Response<Bytes>) -> bool {
-    let is_recent = leader_age_ms(answer).is_some_and(|age| age <= LEADER_AGE_MS_MAX);
-    answer.headers().get("rakit-confirmed").map_or(is_recent, |word| word == "true")
+    answer.headers().get("rakit-confirmed").is_some_and(|word| word == "true")
 }
 
 fn confirmed_age(answer: &Response<Bytes>) -> Option<Duration> {
@@ -187,7 +183,7 @@ impl Source {
                         directory.finish(&backup.manifest).map_err(|error| disk_failure(&error))?;
                     place.store(&manifest).await?;
                     let url = format!("{}/api/v1/backup/{}/stored", self.base, backup.manifest.id);
-                    // Best effort: only the alert `BackupOld` needs this report, and older releases answer 404.
+                    // Best effort: only the alert `BackupOld` needs this report.
                     drop(self.send(Request::put(url)).await);
                     return Ok((Backup { manifest, ..backup }, fetched));
                 }
