@@ -76,7 +76,7 @@ impl Input {
             facts: Vec::new(),
         };
         input.packed = input.start()?.starts_with(GZIP);
-        input.encoding = input.detect_encoding()?;
+        input.encoding = input.unmarked_encoding()?;
         Ok(input)
     }
 
@@ -91,43 +91,35 @@ impl Input {
         Ok(start)
     }
 
-    /// Detects the text encoding. This reads the whole file, so it also detects a broken archive or a file above the
-    /// size limit.
-    fn detect_encoding(&self) -> io::Result<&'static Encoding> {
+    /// The encoding to assume if the text has no byte order mark. This reads the whole file, so it also detects a broken
+    /// archive or a file above the size limit.
+    fn unmarked_encoding(&self) -> io::Result<&'static Encoding> {
         let mut reader = BufReader::new(self.bytes().take(self.bytes_max.saturating_add(1)));
-        let (mut chunk, mut invalid, mut multibyte) = (Vec::new(), false, false);
+        let (mut chunk, mut multibyte) = (Vec::new(), false);
         while reader.by_ref().take(CHUNK_BYTES).read_to_end(&mut chunk)? > 0 {
             // A chunk must not end inside a character.
             let rest =
                 reader.fill_buf()?.iter().take(3).take_while(|byte| (0x80..0xc0).contains(*byte)).count();
             reader.by_ref().take(rest as u64).read_to_end(&mut chunk)?;
-            for part in chunk.utf8_chunks() {
-                invalid |= !part.invalid().is_empty();
-                multibyte |= !part.valid().is_ascii();
-            }
+            multibyte |= chunk.utf8_chunks().any(|part| !part.valid().is_ascii());
             chunk.clear();
         }
         if reader.get_ref().limit() == 0 {
             return Err(too_large(self.bytes_max));
         }
-        let start = self.start()?;
-        Ok(Encoding::for_bom(&start).map_or_else(
-            || match start.as_slice() {
-                [1..=127, 0, 1..=127, 0, ..] => UTF_16LE,
-                [0, 1..=127, 0, 1..=127, ..] => UTF_16BE,
-                // Use Windows-1252 only if the file has no valid multibyte UTF-8. A partly valid file is read as UTF-8:
-                // bad bytes become U+FFFD and are refused in names.
-                _ if invalid && !multibyte => WINDOWS_1252,
-                _ => UTF_8,
-            },
-            |(encoding, _)| encoding,
-        ))
+        Ok(match self.start()?.as_slice() {
+            [1..=127, 0, 1..=127, 0, ..] => UTF_16LE,
+            [0, 1..=127, 0, 1..=127, ..] => UTF_16BE,
+            // Also if the file is only partly valid: bad bytes become U+FFFD and are refused in names.
+            _ if multibyte => UTF_8,
+            _ => WINDOWS_1252,
+        })
     }
 
     /// The content as UTF-8, without a byte order mark.
     pub fn text(&self) -> BufReader<Box<dyn Read + Send>> {
         let mut decoder = DecodeReaderBytesBuilder::new();
-        BufReader::new(Box::new(decoder.encoding(Some(self.encoding)).build(self.bytes())))
+        BufReader::new(Box::new(decoder.encoding(Some(self.encoding)).bom_override(true).build(self.bytes())))
     }
 
     /// Turns a workbook or a JSON list into lines of text. Text stays as it is.

@@ -105,6 +105,16 @@ fn all_file_formats_give_same_rows() {
 }
 
 #[test]
+fn single_accent_late_in_a_large_file_keeps_its_letter() {
+    for name in ["Andr\u{e9}", "JUM\u{2019}AT", "\u{201c}\u{d1}\u{d2}NG\u{201d}"] {
+        let text = format!("kode,nama\n{}31,{name}", "31,DKI\n".repeat(20_000));
+        for bytes in [text.as_bytes(), &encoding_rs::WINDOWS_1252.encode(&text).0] {
+            assert_eq!(rows(bytes).pop(), Some(Ok(("31".into(), name.into(), None))));
+        }
+    }
+}
+
+#[test]
 fn faulty_row_is_reported_without_stopping_the_read() {
     for (row, message) in [
         ("31,\"DKI,1", "line 3: a quote opens in this line"),

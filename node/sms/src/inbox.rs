@@ -25,7 +25,7 @@ use super::log::Warnings;
 use super::messages::Message;
 use super::sender::Sender;
 use super::state::{Identity, Route, is_within};
-use super::{now_ms, unusable, utf16};
+use super::{now_ms, unusable};
 
 /// Maximum number of file names in one listing of the inbox. If there are more files, the oldest are listed.
 const NAMES_MAX: usize = 200_000;
@@ -139,11 +139,8 @@ pub(super) fn modified_ms(metadata: &Metadata) -> u64 {
 
 /// Decodes a file in gammu's `unicode` or `standard` format. A `unicode` file may end with a NUL followed by garbage.
 fn decode(bytes: &[u8]) -> String {
-    let text = match bytes {
-        [0xfe, 0xff, units @ ..] => utf16(units, u16::from_be_bytes),
-        [0xff, 0xfe, units @ ..] => utf16(units, u16::from_le_bytes),
-        _ => String::from_utf8_lossy(bytes).into_owned(),
-    };
+    // A byte order mark overrides UTF-8.
+    let (text, ..) = encoding_rs::UTF_8.decode(bytes);
     text.split('\0').next().unwrap_or_default().to_owned()
 }
 

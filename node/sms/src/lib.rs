@@ -37,11 +37,6 @@ fn unusable(path: &Path, fault: &dyn Display) -> Failure {
     Failure::precondition(format!("{}: {fault}", path.display()))
 }
 
-/// Decodes UTF-16. A last odd byte is left out.
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
-    String::from_utf16_lossy(&bytes.as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
-}
-
 /// Wall time, in milliseconds since 1970.
 fn now_ms() -> u64 {
     u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0)

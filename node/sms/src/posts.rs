@@ -15,7 +15,6 @@ use serde_json::{Value, json};
 use super::messages::{Message, Place, SEGMENTS};
 use super::sender::Sender;
 use super::state::{Identity, Route};
-use super::utf16;
 
 /// The names that providers use for each field, in lower case. Earlier names in a list take precedence.
 const SENDER_FIELDS: [&str; 4] = ["from", "sender", "msisdn", "phonenumber"];
@@ -125,7 +124,11 @@ fn unescape(text: &str) -> Vec<u8> {
 /// byte pair is a zero followed by a non-zero byte.
 fn text_of(bytes: &[u8]) -> String {
     if bytes.as_chunks().0.iter().any(|[high, low]| *high == 0 && *low != 0) {
-        utf16(bytes, u16::from_be_bytes)
+        // A last odd byte is left out.
+        encoding_rs::UTF_16BE
+            .decode_without_bom_handling(bytes.as_chunks::<2>().0.as_flattened())
+            .0
+            .into_owned()
     } else {
         String::from_utf8_lossy(bytes).into_owned()
     }

@@ -4,50 +4,26 @@
 
 use std::path::Path;
 
+use node_client::table_file::read_text;
 use node_setup::failure::Failure;
-use node_setup::text;
-
-use super::site::read_limited;
 
 /// Size limit for a saved file. A totals proof for the largest ballot takes less than a tenth of this.
-const FILE_BYTES_MAX: usize = 16 * 1024 * 1024;
+const FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// A signature line starts with an em dash. This is its UTF-8 form, misread as Windows-1252 and saved again.
 const MISREAD_DASH: &str = "\u{e2}\u{20ac}\u{201d}";
-/// The em dash in Windows-1252.
-const WINDOWS_DASH: u8 = 0x97;
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
-    String::from_utf16_lossy(&bytes.as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
-}
-
-fn decode(bytes: &[u8]) -> String {
-    match bytes {
-        [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => utf16(bytes, u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => utf16(bytes, u16::from_be_bytes),
-        _ => String::from_utf8(bytes.to_vec()).unwrap_or_else(|_| {
-            let character = |byte: &u8| if *byte == WINDOWS_DASH { '\u{2014}' } else { char::from(*byte) };
-            bytes.iter().map(character).collect()
-        }),
-    }
-}
 
 /// Decodes the text, trims each line, and ends each line with a line feed.
-fn normalise(bytes: &[u8]) -> String {
-    let text = decode(bytes).replace(MISREAD_DASH, "\u{2014}").replace("\r\n", "\n").replace('\r', "\n");
-    let text = text.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{feff}' | '\u{1a}'));
-    text.lines().flat_map(|line| [line.trim(), "\n"]).collect()
-}
-
 pub fn read(path: &Path) -> Result<String, Failure> {
-    let shown = path.display();
-    let bytes = read_limited(path, FILE_BYTES_MAX).map_err(|error| {
-        Failure::usage(text!("{shown}: tidak dapat dibaca: {error}", "{shown}: cannot be read: {error}"))
-    })?;
-    Ok(normalise(&bytes))
+    let text = read_text(path, FILE_BYTES_MAX)?;
+    let text = text.replace(MISREAD_DASH, "\u{2014}").replace("\r\n", "\n").replace('\r', "\n");
+    let text = text.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{feff}' | '\u{1a}'));
+    Ok(text.lines().flat_map(|line| [line.trim(), "\n"]).collect())
 }
 
 #[cfg(test)]
 mod tests {
+    use std::io::Write as _;
+
     use super::*;
 
     #[test]
@@ -66,7 +42,9 @@ mod tests {
             text.replace('\u{2014}', MISREAD_DASH).into(),
             b"origin\n3\n\n\x97 name AAAA\n".to_vec(),
         ] {
-            assert_eq!(normalise(&bytes), text, "{bytes:?}");
+            let mut file = tempfile::NamedTempFile::new().unwrap();
+            file.write_all(&bytes).unwrap();
+            assert_eq!(read(file.path()).unwrap(), text, "{bytes:?}");
         }
     }
 }
