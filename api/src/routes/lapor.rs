@@ -216,7 +216,7 @@ fn render_refusal(
     key: &str,
     problem: &Problem,
 ) -> Response {
-    let detail = problem.detail.clone().unwrap_or_else(|| problem.code.advice().to_owned());
+    let detail = problem.detail.clone().unwrap_or_else(|| problem.code.advice(texts::Language::Indonesian));
     let places = problem.extra.errors.iter().flatten().map(|place| place.detail.as_str());
     let text: Vec<&str> = std::iter::once(detail.as_str()).chain(places).collect();
     let key = if key.is_empty() { new_key() } else { key.to_owned() };

@@ -68,41 +68,11 @@ pub fn flag(flag: &Flag, form: &Value) -> String {
 /// with a text for operators.
 pub fn detail(problem: &ProblemBody) -> String {
     translated(problem.extra.cause.as_ref()).unwrap_or_else(|| match Code::parse(&problem.code) {
-        Some(code) if code.advice() != problem.detail => problem.detail.clone(),
+        Some(code) if code.advice(Language::Indonesian) != problem.detail => problem.detail.clone(),
         Some(Code::DiskFull) => disks_full(),
-        Some(code) if language() == Language::English => english_advice(code).to_owned(),
-        _ => problem.detail.clone(),
+        Some(code) => code.advice(language()),
+        None => problem.detail.clone(),
     })
-}
-
-const fn english_advice(code: Code) -> &'static str {
-    match code {
-        Code::BadRequest | Code::InvalidForm => "The request is not valid.",
-        Code::Unauthenticated => "Sign in first.",
-        Code::Forbidden => "This account may not do that; use one with the right role and region.",
-        Code::NotFound | Code::MethodNotAllowed | Code::UnsupportedMediaType | Code::PreconditionRequired => {
-            "Check the name or code, and that the node's release has this call."
-        }
-        Code::InvalidState => "The state does not allow it; check it and ask again.",
-        Code::Gone => "The history was replaced; read it from the start.",
-        Code::StaleRevision => "The form has changed meanwhile; run it again.",
-        Code::TooLarge => "Split the request into smaller ones.",
-        Code::IdempotencyMismatch => "The key of this request was used for another one.",
-        Code::ConfirmationRequired => {
-            "Compare it with the paper; correct it, or confirm the rules that it breaks."
-        }
-        Code::Infected => "The scanner found malware; the file is not stored.",
-        Code::TooManyRequests => "Too many requests; wait a few minutes.",
-        Code::Overloaded => "The node is busy; run it again.",
-        Code::NoLeader => "There is no leader; `rakit health` shows which nodes are missing.",
-        Code::Stale => "The node is behind; run it again, or ask another one.",
-        Code::ScannerUnavailable => {
-            "The node's virus scanner does not answer; check it, or ask another node."
-        }
-        Code::DiskFull => "The disks are nearly full.",
-        Code::Internal => "The node failed; see its log, and ask another one.",
-        Code::ComplaintsFull => "This form has as many complaints as can be stored.",
-    }
 }
 
 /// The advice for the operator when writes are refused for lack of disk space.

@@ -23,3 +23,5 @@ pub mod shutdown;
 pub mod sites;
 pub mod stderr;
 pub mod tls;
+
+pub use texts::text;

@@ -1,5 +1,5 @@
-//! A node's refusal messages in Indonesian and English. Each has a code and named values, so a client can choose the
-//! language.
+//! Texts in Indonesian and English. A node's refusals are messages with a code and named values, so a client can choose
+//! the language. All other texts are written with [`text!`].
 //!
 //! Invariant: each function's name is also the message's code on the wire. Once released, a message keeps its code and
 //! the names of its values.
@@ -31,18 +31,14 @@ macro_rules! catalog {
 }
 
 mod fields;
+mod language;
 mod operations;
 mod refusals;
 
 pub use fields::*;
+pub use language::{Bilingual, Language, language};
 pub use operations::*;
 pub use refusals::*;
-
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum Language {
-    Indonesian,
-    English,
-}
 
 #[derive(Debug, Eq, PartialEq)]
 struct Template {

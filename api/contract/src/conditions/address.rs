@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use texts::Language;
+use texts::{Language, text};
 
 const PRIVATE_SUFFIXES: [&str; 4] = [".local", ".lan", ".internal", ".home.arpa"];
 
@@ -38,13 +38,12 @@ fn is_private_address(url: &str) -> bool {
 
 /// A warning if only phones in the office's own network can open `url`. It is no fault: an office may use a VPN.
 pub(super) fn private_address_warning(url: &str, language: Language) -> Option<String> {
-    is_private_address(url).then(|| match language {
-        Language::Indonesian => format!(
-            "{url} hanya terjangkau dari jaringan lokal; untuk HP di TPS, isi `tls.common_url` dengan nama publik"
-        ),
-        Language::English => format!(
+    is_private_address(url).then(|| {
+        text!(
+            language,
+            "{url} hanya terjangkau dari jaringan lokal; untuk HP di TPS, isi `tls.common_url` dengan nama publik",
             "only the local network reaches {url}; for phones at the stations, set `tls.common_url` to a public name"
-        ),
+        )
     })
 }
 
@@ -56,21 +55,22 @@ pub fn card_warning(url: &str, language: Language) -> Option<String> {
 /// Why no phone can open the apps at `url`, with the remedy. `None` says nothing about its DNS record or certificate.
 pub fn address_fault(url: &str, language: Language) -> Option<String> {
     let is_https = url.get(.."https://".len()).is_some_and(|scheme| scheme.eq_ignore_ascii_case("https://"));
-    let (indonesian, english) = if host_of(url).is_some() && is_local_address(url) {
-        ("alamat ini hanya terjangkau dari mesin ini", "only this machine reaches that address")
+    let why = if host_of(url).is_some() && is_local_address(url) {
+        text!(
+            language,
+            "alamat ini hanya terjangkau dari mesin ini",
+            "only this machine reaches that address"
+        )
     } else if !is_https || host_of(url).is_none() {
-        ("aplikasinya perlu alamat https://", "the apps need an https:// address")
+        text!(language, "aplikasinya perlu alamat https://", "the apps need an https:// address")
     } else {
         return None;
     };
-    Some(match language {
-        Language::Indonesian => format!(
-            "HP petugas tidak dapat membuka {url}: {indonesian}; isi `tls.common_url` dengan nama publik (docs/operating/phones.md)"
-        ),
-        Language::English => format!(
-            "no phone can open {url}: {english}; set `tls.common_url` to a public name (docs/operating/phones.md)"
-        ),
-    })
+    Some(text!(
+        language,
+        "HP petugas tidak dapat membuka {url}: {why}; isi `tls.common_url` dengan nama publik (docs/operating/phones.md)",
+        "no phone can open {url}: {why}; set `tls.common_url` to a public name (docs/operating/phones.md)"
+    ))
 }
 
 #[cfg(test)]

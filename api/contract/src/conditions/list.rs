@@ -2,6 +2,8 @@
 //!
 //! Invariant: no text advises starting a node without reading its log, or discarding a node's data.
 
+use texts::text;
+
 use super::{Condition, Declaration, Gate, Severity};
 
 macro_rules! conditions {
@@ -31,7 +33,7 @@ macro_rules! conditions {
         }
 
         $(pub fn $function($($value: impl std::fmt::Display),*) -> Condition {
-            Condition::new(Kind::$kind, format!($indonesian), format!($english))
+            Condition::new(Kind::$kind, text!(both: $indonesian, $english))
         })*
     };
 }

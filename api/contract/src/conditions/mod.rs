@@ -14,7 +14,7 @@ pub use address::{address_fault, card_warning, is_local_address};
 pub use detect::{LAG_ENTRIES_MAX, disks_refuse_forms, has_majority, lag, of, unreachable};
 pub use list::*;
 pub use sites::Survival;
-use texts::{Language, Message};
+use texts::{Bilingual, Language, Message};
 
 use crate::dto::roles::NodeRole;
 
@@ -77,13 +77,12 @@ pub struct Condition {
     pub translated_cause: Option<Message>,
     /// Whether `node` is a voter.
     votes: bool,
-    indonesian: String,
-    english: String,
+    message: Bilingual,
 }
 
 impl Condition {
-    const fn new(kind: Kind, indonesian: String, english: String) -> Self {
-        Self { kind, node: None, cause: None, translated_cause: None, votes: false, indonesian, english }
+    const fn new(kind: Kind, message: Bilingual) -> Self {
+        Self { kind, node: None, cause: None, translated_cause: None, votes: false, message }
     }
 
     /// Names the node that has this condition.
@@ -139,10 +138,7 @@ impl Condition {
 
     /// What is wrong and what to do, without the cause.
     pub fn message(&self, language: Language) -> &str {
-        match language {
-            Language::Indonesian => &self.indonesian,
-            Language::English => &self.english,
-        }
+        self.message.text(language)
     }
 
     /// The cause. In English it stays the original, which also names the failed check.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use texts::Language;
+use texts::{Language, text};
 
 use super::{Condition, LAG_ENTRIES_MAX, lag, list};
 use crate::dto::cluster::{Cluster, Member, Signals};
@@ -77,37 +77,38 @@ impl Survival {
             Self::NoSites => None,
             Self::AtRisk(risk) => Some(risk.message(language).to_owned()),
             Self::Survives => {
-                let (indonesian, english) = photos(members, answers);
-                Some(match language {
-                    Language::Indonesian => format!(
-                        "penghitungan bertahan bila satu lokasi mana pun hilang, dengan semua formulir yang sudah diakui{indonesian}"
-                    ),
-                    Language::English => format!(
-                        "the count survives the loss of any one site, with every acknowledged form{english}"
-                    ),
-                })
+                let photos = photos(members, answers, language);
+                Some(text!(
+                    language,
+                    "penghitungan bertahan bila satu lokasi mana pun hilang, dengan semua formulir yang sudah diakui{photos}",
+                    "the count survives the loss of any one site, with every acknowledged form{photos}"
+                ))
             }
         }
     }
 }
 
-/// The end of the sentence, in Indonesian and English. A restore gives the photos to one node only, so the layout
-/// alone promises nothing about them.
-fn photos(members: &[Member], answers: &[&Cluster]) -> (&'static str, &'static str) {
+/// The end of the sentence. A restore gives the photos to one node only, so the layout alone promises nothing about them.
+fn photos(members: &[Member], answers: &[&Cluster], language: Language) -> String {
     let signals_of = |id: u64| answers.iter().find(|status| status.node == id)?.signals.as_ref();
     let voters = members.iter().filter(|member| member.role == NodeRole::Voter && member.reachable);
     let signals: Vec<Option<&Signals>> = voters.map(|voter| signals_of(voter.id)).collect();
     if answers.iter().filter_map(|status| status.signals.as_ref()).any(|signals| signals.bucket_in_use) {
-        ("; foto bergantung pada replikasi bucket", "; photos depend on the replication of the bucket")
+        text!(
+            language,
+            "; foto bergantung pada replikasi bucket",
+            "; photos depend on the replication of the bucket"
+        )
     } else if signals.iter().flatten().any(|signals| signals.attachments_to_fetch > 0) {
-        ("; sebagian foto masih disalin", "; some photos are still being copied")
+        text!(language, "; sebagian foto masih disalin", "; some photos are still being copied")
     } else if signals.contains(&None) {
-        (
+        text!(
+            language,
             "; untuk foto, tanyakan semua simpul dengan rakit health",
             "; for photos, ask all nodes with rakit health",
         )
     } else {
-        (" beserta fotonya", " and photo")
+        text!(language, " beserta fotonya", " and photo")
     }
 }
 

@@ -4,6 +4,7 @@
 //! properties are defined.
 
 use http::StatusCode;
+use texts::{Language, text};
 
 use crate::dto::sets::closed_sets;
 
@@ -182,47 +183,122 @@ impl Code {
         }
     }
 
-    pub const fn advice(self) -> &'static str {
+    /// What to do next. Nodes send the Indonesian text. The English one is for operators, who read it in a command.
+    pub fn advice(self, language: Language) -> String {
         match self {
-            Self::BadRequest => "Perbaiki permintaan menurut daftar kesalahan, lalu kirim lagi.",
-            Self::Unauthenticated => "Masuk lebih dahulu, lalu ulangi dengan token yang berlaku.",
-            Self::Forbidden => {
-                "Akun ini tidak berwenang di sini; mintalah akun dengan peran atau wilayah yang sesuai."
+            Self::BadRequest => text!(
+                language,
+                "Perbaiki permintaan menurut daftar kesalahan, lalu kirim lagi.",
+                "The request is not valid."
+            ),
+            Self::Unauthenticated => text!(
+                language,
+                "Masuk lebih dahulu, lalu ulangi dengan token yang berlaku.",
+                "Sign in first."
+            ),
+            Self::Forbidden => text!(
+                language,
+                "Akun ini tidak berwenang di sini; mintalah akun dengan peran atau wilayah yang sesuai.",
+                "This account may not do that; use one with the right role and region."
+            ),
+            Self::NotFound => text!(
+                language,
+                "Periksa alamat dan kodenya.",
+                "Check the name or code, and that the node's release has this call."
+            ),
+            Self::MethodNotAllowed => text!(
+                language,
+                "Pakailah metode yang disebut di kepala Allow.",
+                "Check the name or code, and that the node's release has this call."
+            ),
+            Self::InvalidState => text!(
+                language,
+                "Muat ulang keadaan terakhir sebelum melanjutkan.",
+                "The state does not allow it; check it and ask again."
+            ),
+            Self::Gone => text!(
+                language,
+                "Mulailah membaca dari awal riwayat yang baru.",
+                "The history was replaced; read it from the start."
+            ),
+            Self::StaleRevision => text!(
+                language,
+                "Muat ulang formulir, bandingkan, lalu kirim koreksi dengan revisi terakhir.",
+                "The form has changed meanwhile; run it again."
+            ),
+            Self::TooLarge => {
+                text!(language, "Kecilkan atau bagi isi permintaan.", "Split the request into smaller ones.")
             }
-            Self::NotFound => "Periksa alamat dan kodenya.",
-            Self::MethodNotAllowed => "Pakailah metode yang disebut di kepala Allow.",
-            Self::InvalidState => "Muat ulang keadaan terakhir sebelum melanjutkan.",
-            Self::Gone => "Mulailah membaca dari awal riwayat yang baru.",
-            Self::StaleRevision => {
-                "Muat ulang formulir, bandingkan, lalu kirim koreksi dengan revisi terakhir."
-            }
-            Self::TooLarge => "Kecilkan atau bagi isi permintaan.",
-            Self::UnsupportedMediaType => "Kirim isi sebagai application/json.",
-            Self::IdempotencyMismatch => "Pakailah Idempotency-Key baru untuk permintaan yang berbeda.",
-            Self::ConfirmationRequired => {
-                "Cocokkan dengan formulir kertas: perbaiki angkanya, atau konfirmasi aturan yang disebut beserta alasannya."
-            }
-            Self::InvalidForm => "Perbaiki isian yang disebut, lalu kirim lagi dengan kunci baru.",
-            Self::Infected => {
-                "Berkas ini tidak disimpan. Foto ulang formulirnya dengan perangkat lain, lalu unggah lagi."
-            }
-            Self::PreconditionRequired => {
-                "Sertakan If-None-Match: * untuk laporan pertama atau If-Match: \"REVISI\" untuk koreksi."
-            }
-            Self::TooManyRequests => "Tunggu selama Retry-After, lalu coba lagi.",
-            Self::Overloaded => "Tunggu selama Retry-After, lalu ulangi dengan kunci yang sama.",
-            Self::NoLeader => "Ulangi dengan kunci yang sama, di sini atau di simpul lain.",
-            Self::Stale => "Ulangi sebentar lagi atau tanyakan simpul lain.",
-            Self::ScannerUnavailable => {
-                "Berkas belum dapat diperiksa dan tidak disimpan. Unggah lagi sebentar lagi, di sini atau di simpul lain."
-            }
-            Self::DiskFull => "Hubungi operator; ulangi dengan kunci yang sama setelah ruang tersedia.",
-            Self::Internal => {
-                "Ulangi dengan kunci yang sama di simpul lain; beri tahu operator nomor permintaannya."
-            }
-            Self::ComplaintsFull => {
-                "Laporan tentang formulir ini sudah sebanyak yang dapat disimpan. Bacalah laporan yang ada dan jawabannya di halaman TPS."
-            }
+            Self::UnsupportedMediaType => text!(
+                language,
+                "Kirim isi sebagai application/json.",
+                "Check the name or code, and that the node's release has this call."
+            ),
+            Self::IdempotencyMismatch => text!(
+                language,
+                "Pakailah Idempotency-Key baru untuk permintaan yang berbeda.",
+                "The key of this request was used for another one."
+            ),
+            Self::ConfirmationRequired => text!(
+                language,
+                "Cocokkan dengan formulir kertas: perbaiki angkanya, atau konfirmasi aturan yang disebut beserta alasannya.",
+                "Compare it with the paper; correct it, or confirm the rules that it breaks."
+            ),
+            Self::InvalidForm => text!(
+                language,
+                "Perbaiki isian yang disebut, lalu kirim lagi dengan kunci baru.",
+                "The request is not valid."
+            ),
+            Self::Infected => text!(
+                language,
+                "Berkas ini tidak disimpan. Foto ulang formulirnya dengan perangkat lain, lalu unggah lagi.",
+                "The scanner found malware; the file is not stored."
+            ),
+            Self::PreconditionRequired => text!(
+                language,
+                "Sertakan If-None-Match: * untuk laporan pertama atau If-Match: \"REVISI\" untuk koreksi.",
+                "Check the name or code, and that the node's release has this call."
+            ),
+            Self::TooManyRequests => text!(
+                language,
+                "Tunggu selama Retry-After, lalu coba lagi.",
+                "Too many requests; wait a few minutes."
+            ),
+            Self::Overloaded => text!(
+                language,
+                "Tunggu selama Retry-After, lalu ulangi dengan kunci yang sama.",
+                "The node is busy; run it again."
+            ),
+            Self::NoLeader => text!(
+                language,
+                "Ulangi dengan kunci yang sama, di sini atau di simpul lain.",
+                "There is no leader; `rakit health` shows which nodes are missing."
+            ),
+            Self::Stale => text!(
+                language,
+                "Ulangi sebentar lagi atau tanyakan simpul lain.",
+                "The node is behind; run it again, or ask another one."
+            ),
+            Self::ScannerUnavailable => text!(
+                language,
+                "Berkas belum dapat diperiksa dan tidak disimpan. Unggah lagi sebentar lagi, di sini atau di simpul lain.",
+                "The node's virus scanner does not answer; check it, or ask another node."
+            ),
+            Self::DiskFull => text!(
+                language,
+                "Hubungi operator; ulangi dengan kunci yang sama setelah ruang tersedia.",
+                "The disks are nearly full."
+            ),
+            Self::Internal => text!(
+                language,
+                "Ulangi dengan kunci yang sama di simpul lain; beri tahu operator nomor permintaannya.",
+                "The node failed; see its log, and ask another one."
+            ),
+            Self::ComplaintsFull => text!(
+                language,
+                "Laporan tentang formulir ini sudah sebanyak yang dapat disimpan. Bacalah laporan yang ada dan jawabannya di halaman TPS.",
+                "This form has as many complaints as can be stored."
+            ),
         }
     }
 

@@ -161,7 +161,7 @@ impl Problem {
             kind: format!("urn:rakit:problem:{}", self.code.name()),
             title: self.code.title().to_owned(),
             status: self.code.status().as_u16(),
-            detail: self.detail.clone().unwrap_or_else(|| self.code.advice().to_owned()),
+            detail: self.detail.clone().unwrap_or_else(|| self.code.advice(texts::Language::Indonesian)),
             instance: request_id.to_owned(),
             code: self.code.name().to_owned(),
             retryable: self.code.retryable(),

@@ -57,7 +57,7 @@ pub(super) struct CheckLine {
     /// The state as a CSS class, and in words.
     pub(super) state: &'static str,
     pub(super) word: String,
-    pub(super) label: &'static str,
+    pub(super) label: String,
     /// The parts alternate between plain text and commands.
     pub(super) parts: Vec<String>,
 }

@@ -78,7 +78,7 @@ impl Failure {
     }
 
     pub(super) fn forbidden() -> Self {
-        Self::new(Code::Forbidden, Code::Forbidden.advice())
+        Self::new(Code::Forbidden, &Code::Forbidden.advice(texts::Language::Indonesian))
     }
 
     pub(super) fn not_found() -> Self {
@@ -90,7 +90,7 @@ impl Failure {
     }
 
     pub(super) fn overloaded() -> Self {
-        Self::new(Code::Overloaded, Code::Overloaded.advice())
+        Self::new(Code::Overloaded, &Code::Overloaded.advice(texts::Language::Indonesian))
     }
 
     /// Converts an API error for a user who is not signed in.

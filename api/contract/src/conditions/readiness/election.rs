@@ -1,6 +1,6 @@
 //! Whether the election is loaded, and whether its officers can work.
 
-use texts::Language;
+use texts::{Language, text};
 
 use super::evidence::{Evidence, Finding, State};
 use crate::conditions::Kind;
@@ -20,7 +20,7 @@ fn examples(shortfall: &Shortfall) -> String {
 fn counted(evidence: &Evidence<'_>, judge: impl FnOnce(&Coverage) -> Finding) -> Finding {
     let language = evidence.language;
     let Some(coverage) = &evidence.newest.coverage else {
-        let text = say!(
+        let text = text!(
             language,
             "simpul sedang menghitung TPS dan akun; coba lagi dalam satu menit",
             "the node is counting stations and accounts; try again in a minute"
@@ -30,7 +30,7 @@ fn counted(evidence: &Evidence<'_>, judge: impl FnOnce(&Coverage) -> Finding) ->
     match (judge(coverage), coverage.age_s) {
         (finding, 0) => finding,
         ((state, text), age_s) => {
-            (state, say!(language, "{text} (dihitung {age_s} detik lalu)", "{text} (counted {age_s} s ago)"))
+            (state, text!(language, "{text} (dihitung {age_s} detik lalu)", "{text} (counted {age_s} s ago)"))
         }
     }
 }
@@ -38,7 +38,7 @@ fn counted(evidence: &Evidence<'_>, judge: impl FnOnce(&Coverage) -> Finding) ->
 pub(super) fn contests(evidence: &Evidence<'_>) -> Finding {
     let (language, contests) = (evidence.language, evidence.newest.contests);
     if contests == 0 {
-        let text = say!(
+        let text = text!(
             language,
             "belum ada pemilihan; muat calon dan TPS dengan `rakit setup`",
             "there is no contest; load candidates and stations with `rakit setup`"
@@ -47,7 +47,7 @@ pub(super) fn contests(evidence: &Evidence<'_>) -> Finding {
     }
     counted(evidence, |coverage| {
         if coverage.stations == 0 {
-            let text = say!(
+            let text = text!(
                 language,
                 "belum ada TPS di wilayah pemilihan; muat dengan `rakit setup`",
                 "no contest has a station; load them with `rakit setup`"
@@ -57,7 +57,7 @@ pub(super) fn contests(evidence: &Evidence<'_>) -> Finding {
         let (contests, stations) = (number(contests, language), number(coverage.stations, language));
         (
             State::Ok,
-            say!(
+            text!(
                 language,
                 "{contests} pemilihan, {stations} TPS",
                 "contests: {contests}, stations: {stations}"
@@ -72,10 +72,10 @@ pub(super) fn accounts(evidence: &Evidence<'_>) -> Finding {
         let (all, count) = (number(*stations, language), number(without_account.count, language));
         let examples = examples(without_account);
         match (stations, without_account.count) {
-            (0, _) => (State::Unchecked, say!(language, "muat TPS dahulu", "load the stations first")),
+            (0, _) => (State::Unchecked, text!(language, "muat TPS dahulu", "load the stations first")),
             (_, 0) => (
                 State::Ok,
-                say!(
+                text!(
                     language,
                     "setiap TPS ada dalam lingkup seorang petugas",
                     "each station is in an officer's scope"
@@ -83,7 +83,7 @@ pub(super) fn accounts(evidence: &Evidence<'_>) -> Finding {
             ),
             _ => (
                 State::Failed,
-                say!(
+                text!(
                     language,
                     "{count} dari {all} TPS belum punya akun petugas ({examples}); buat dengan `rakit setup` atau `rakit import accounts BERKAS --codes DIR`",
                     "{count} of {all} stations have no officer's account ({examples}); make them with `rakit setup` or `rakit import accounts FILE --codes DIR`"
@@ -100,7 +100,7 @@ pub(super) fn sign_ins(evidence: &Evidence<'_>) -> Finding {
         let mut warnings = Vec::new();
         if locked_out.count > 0 {
             let (count, examples) = (number(locked_out.count, language), examples(locked_out));
-            warnings.push(say!(
+            warnings.push(text!(
                 language,
                 "{count} akun tidak dapat masuk lagi karena kodenya sudah terpakai ({examples}); beri kode baru dengan `rakit accounts reset NAMA`",
                 "accounts that have used their code and cannot sign in again: {count} ({examples}); give new codes with `rakit accounts reset NAME`"
@@ -108,7 +108,7 @@ pub(super) fn sign_ins(evidence: &Evidence<'_>) -> Finding {
         }
         if not_signed_in.count > 0 {
             let (count, examples) = (number(not_signed_in.count, language), examples(not_signed_in));
-            warnings.push(say!(
+            warnings.push(text!(
                 language,
                 "{count} dari {all} petugas belum masuk ({examples}); minta mereka memindai kartunya di tempat yang ada sinyal",
                 "{count} of {all} officers have not signed in ({examples}); ask them to scan their cards where they have a signal"
@@ -116,7 +116,7 @@ pub(super) fn sign_ins(evidence: &Evidence<'_>) -> Finding {
         }
         if without_password.count > 0 {
             let (count, examples) = (number(without_password.count, language), examples(without_password));
-            warnings.push(say!(
+            warnings.push(text!(
                 language,
                 "{count} akun meja belum punya kata sandi ({examples}); minta pemiliknya memindai kartu dan memilih sandi",
                 "back office accounts without a password: {count} ({examples}); ask their holders to scan their cards and choose one"
@@ -126,11 +126,11 @@ pub(super) fn sign_ins(evidence: &Evidence<'_>) -> Finding {
             (false, _) => (State::Warning, warnings.join(". ")),
             (true, 0) => (
                 State::Unchecked,
-                say!(language, "buat akun petugas dahulu", "make the officers' accounts first"),
+                text!(language, "buat akun petugas dahulu", "make the officers' accounts first"),
             ),
             (true, _) => (
                 State::Ok,
-                say!(language, "semua petugas sudah masuk ({all})", "all officers are signed in ({all})"),
+                text!(language, "semua petugas sudah masuk ({all})", "all officers are signed in ({all})"),
             ),
         }
     })
@@ -140,9 +140,12 @@ pub(super) fn rehearsal(evidence: &Evidence<'_>) -> Finding {
     let language = evidence.language;
     evidence.of_kinds(State::Failed, &[Kind::Rehearsal]).unwrap_or_else(|| {
         if !evidence.newest.untried {
-            return (State::Ok, say!(language, "tidak ada latihan yang berjalan", "no rehearsal is running"));
+            return (
+                State::Ok,
+                text!(language, "tidak ada latihan yang berjalan", "no rehearsal is running"),
+            );
         }
-        let text = say!(
+        let text = text!(
             language,
             "belum pernah ada latihan; mulai dengan `rakit rehearsal begin` sebelum formulir pertama",
             "there has been no rehearsal; run `rakit rehearsal begin` before the first form"

@@ -1,6 +1,6 @@
 //! The input of the readiness check, and the states of its lines.
 
-use texts::Language;
+use texts::{Language, text};
 
 use crate::conditions::{Condition, Kind};
 use crate::dto::cluster::{Cluster, Member};
@@ -30,10 +30,10 @@ impl State {
 
     pub fn word(self, language: Language) -> String {
         match self {
-            Self::Failed => say!(language, "GAGAL", "FAILED"),
-            Self::Warning => say!(language, "peringatan", "warning"),
-            Self::Unchecked => say!(language, "belum diperiksa", "not checked"),
-            Self::Ok => say!(language, "baik", "ok"),
+            Self::Failed => text!(language, "GAGAL", "FAILED"),
+            Self::Warning => text!(language, "peringatan", "warning"),
+            Self::Unchecked => text!(language, "belum diperiksa", "not checked"),
+            Self::Ok => text!(language, "baik", "ok"),
         }
     }
 }
@@ -99,7 +99,7 @@ impl Evidence<'_> {
         let members =
             self.cluster().nodes.iter().filter(|member| matters(member) && !has_answered(member.id));
         let nodes = members.map(|member| member.id.to_string()).collect::<Vec<_>>().join(", ");
-        let text = say!(
+        let text = text!(
             self.language,
             "belum ada jawaban dari simpul {nodes}; tanyakan semua simpul dengan `rakit ready`",
             "there is no answer from node {nodes}; ask all nodes with `rakit ready`"

@@ -1,5 +1,7 @@
 //! Whether the nodes are healthy, and whether the count outlasts their loss.
 
+use texts::text;
+
 use super::evidence::{Evidence, Finding, State};
 use crate::conditions::address::{host_of, is_local_address};
 use crate::conditions::sites::is_sound;
@@ -29,13 +31,13 @@ pub(super) fn backup(evidence: &Evidence<'_>) -> Finding {
     if signals().any(|signals| signals.backup_lag_ms.is_some()) {
         return (
             State::Ok,
-            say!(language, "cadangan berkelanjutan mutakhir", "the continuous backup is current"),
+            text!(language, "cadangan berkelanjutan mutakhir", "the continuous backup is current"),
         );
     }
     let age_ms = signals().filter_map(|signals| signals.backup_age_ms).min();
     if let Some(minutes) = age_ms.filter(|age_ms| *age_ms <= BACKUP_AGE_MS_MAX).map(|age_ms| age_ms / 60_000)
     {
-        let text = say!(
+        let text = text!(
             language,
             "cadangan terakhir diambil {minutes} menit lalu",
             "the last one was taken {minutes} min ago"
@@ -44,7 +46,7 @@ pub(super) fn backup(evidence: &Evidence<'_>) -> Finding {
     }
     // Only the node that served a backup knows of it, and only until it restarts.
     evidence.unasked(|member| member.role != NodeRole::Edge).unwrap_or_else(|| {
-        let text = say!(
+        let text = text!(
             language,
             "tidak ada cadangan dalam sehari terakhir, atau sejak simpul menyala; jalankan `rakit backup DIR`, lalu salin ke mesin lain",
             "no backup within a day, or since the nodes started; run `rakit backup DIR`, and copy it to another machine"
@@ -64,25 +66,25 @@ pub(super) fn survival(evidence: &Evidence<'_>) -> Finding {
     let beside = |voter: &&Member| voters.iter().filter(|other| machine(other) == machine(voter)).count();
     let together = voters.iter().map(beside).max().unwrap_or(0);
     let risk = if all < 3 {
-        say!(
+        text!(
             language,
             "hanya {all} simpul: bila satu mati, penghitungan berhenti, dan formulir sejak cadangan terakhir dapat hilang; tambah menjadi tiga dengan `rakit node invite` dan `rakit join`",
             "voting nodes: {all}. If one dies, the count stops, and forms since the last backup may be lost; grow to three with `rakit node invite` and `rakit join`"
         )
     } else if spare == 0 {
-        say!(
+        text!(
             language,
             "hanya {sound} dari {all} anggota penuh yang sehat, jadi tidak boleh ada lagi yang gagal; pulihkan yang lain (`rakit health`)",
             "only {sound} of {all} voters are sound, so no more may fail; repair the others (`rakit health`)"
         )
     } else if together > spare {
-        say!(
+        text!(
             language,
             "{together} dari {all} anggota penuh ada di satu mesin; beri setiap simpul mesinnya sendiri (`rakit node replace`)",
             "{together} of {all} voters are on one machine; give each node its own (`rakit node replace`)"
         )
     } else {
-        let text = say!(
+        let text = text!(
             language,
             "penghitungan berlanjut bila {spare} dari {all} simpul gagal",
             "the count continues if {spare} of {all} nodes fail"
@@ -101,5 +103,6 @@ pub(super) fn health(evidence: &Evidence<'_>) -> Finding {
     let is_harmed = evidence.conditions.iter().any(|one| is_left(one) && one.harms_cluster());
     let state = if is_harmed { State::Failed } else { State::Warning };
     let finding = evidence.texts(is_left).map(|text| (state, text)).or_else(|| evidence.unasked(|_| true));
-    finding.unwrap_or_else(|| (State::Ok, say!(evidence.language, "tidak ada alarm lain", "no other alarms")))
+    finding
+        .unwrap_or_else(|| (State::Ok, text!(evidence.language, "tidak ada alarm lain", "no other alarms")))
 }

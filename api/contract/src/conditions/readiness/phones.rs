@@ -1,5 +1,7 @@
 //! Whether phones reach the apps, trust them, and can send photos.
 
+use texts::text;
+
 use super::evidence::{Evidence, Finding, Probe, State};
 use crate::conditions::address::{address_fault, host_of, private_address_warning};
 use crate::conditions::{Kind, list};
@@ -22,7 +24,7 @@ pub(super) fn address(evidence: &Evidence<'_>) -> Finding {
     match (&evidence.probe, differing.map(|answer| answer.cluster.node)) {
         (Probe::Failed(cause), _) => (
             State::Failed,
-            say!(
+            text!(
                 language,
                 "aplikasi entri klaster ini tidak menjawab di {url} ({cause}); periksa DNS, firewall, dan proksinya",
                 "this cluster's entry app does not answer at {url} ({cause}); check DNS, the firewall and the proxy"
@@ -30,21 +32,21 @@ pub(super) fn address(evidence: &Evidence<'_>) -> Finding {
         ),
         (_, Some(node)) => (
             State::Warning,
-            say!(
+            text!(
                 language,
                 "`tls.common_url` simpul {node} bukan {url}; samakan di semua simpul",
                 "`tls.common_url` of node {node} is not {url}; set the same on all nodes"
             ),
         ),
         (Probe::Trusted, None) => {
-            (State::Ok, say!(language, "aplikasi entri menjawab di {url}", "the entry app answers at {url}"))
+            (State::Ok, text!(language, "aplikasi entri menjawab di {url}", "the entry app answers at {url}"))
         }
         (Probe::Browser { host }, None) if host_of(host) == host_of(url) => {
-            (State::Ok, say!(language, "halaman ini dibuka lewat {url}", "this page came through {url}"))
+            (State::Ok, text!(language, "halaman ini dibuka lewat {url}", "this page came through {url}"))
         }
         (Probe::Untrusted, None) => (
             State::Unchecked,
-            say!(
+            text!(
                 language,
                 "ada server di {url}; perbaiki sertifikatnya dahulu",
                 "a server answers at {url}; repair its certificate first"
@@ -52,7 +54,7 @@ pub(super) fn address(evidence: &Evidence<'_>) -> Finding {
         ),
         (Probe::NotTried | Probe::Browser { .. }, None) => (
             State::Unchecked,
-            say!(
+            text!(
                 language,
                 "{url} belum dicoba; jalankan `rakit ready`",
                 "{url} was not tried; run `rakit ready`"
@@ -69,7 +71,7 @@ pub(super) fn certificate(evidence: &Evidence<'_>) -> Finding {
     // Without a common name, a node presents a certificate of the cluster's own authority.
     let is_own = evidence.newest.common_url.is_none() && evidence.probe != Probe::Trusted;
     if is_own || evidence.probe == Probe::Untrusted {
-        let text = say!(
+        let text = text!(
             language,
             "HP tidak memercayai sertifikat {url}, jadi aplikasi tidak terbuka tanpa sinyal; pasang sertifikat publik yang berlaku untuk nama di `tls.common_url` (docs/operating/phones.md)",
             "phones do not trust the certificate of {url}, so the app does not open without a signal; install a valid public certificate for the name in `tls.common_url` (docs/operating/phones.md)"
@@ -79,7 +81,7 @@ pub(super) fn certificate(evidence: &Evidence<'_>) -> Finding {
     evidence.of_kinds(State::Warning, &[Kind::CertificateExpires]).unwrap_or_else(|| match evidence.probe {
         Probe::Trusted => (
             State::Ok,
-            say!(
+            text!(
                 language,
                 "berlaku, dan dari otoritas yang dipercaya mesin ini",
                 "valid, and of an authority that this machine trusts"
@@ -87,7 +89,7 @@ pub(super) fn certificate(evidence: &Evidence<'_>) -> Finding {
         ),
         Probe::NotTried | Probe::Browser { .. } | Probe::Untrusted | Probe::Failed(_) => (
             State::Unchecked,
-            say!(
+            text!(
                 language,
                 "`rakit ready` memeriksanya bila {url} menjawab; atau buka alamat itu di HP: tidak boleh ada peringatan",
                 "`rakit ready` checks it once {url} answers; or open that address on a phone: no warning may appear"
@@ -110,7 +112,7 @@ pub(super) fn scanner(evidence: &Evidence<'_>) -> Finding {
     finding.unwrap_or_else(|| match scanned {
         0 => (
             State::Warning,
-            say!(
+            text!(
                 language,
                 "foto dikirim ke `attachments.upload_url`, yang tidak diperiksa; coba kirim satu foto dalam latihan",
                 "photos go to `attachments.upload_url`, which was not checked; send one in a rehearsal"
@@ -118,7 +120,7 @@ pub(super) fn scanner(evidence: &Evidence<'_>) -> Finding {
         ),
         _ => (
             State::Ok,
-            say!(
+            text!(
                 language,
                 "berkas uji diperiksa di setiap simpul yang menerima foto",
                 "each node that takes photos has scanned a test file"

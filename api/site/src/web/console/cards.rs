@@ -3,9 +3,9 @@
 use api_contract::conditions::{Kind, Severity, has_majority, lag};
 use api_contract::dto::cluster::Member;
 use api_contract::dto::roles::{DiskState, NodeRole};
+use texts::text;
 
 use super::history::Pause;
-use super::locale::say;
 use super::situation::{Situation, Tone};
 
 pub(super) const UNKNOWN: &str = "\u{2013}";
@@ -16,10 +16,10 @@ pub(super) struct Card {
     pub(super) name: String,
     pub(super) is_here: bool,
     pub(super) is_leader: bool,
-    pub(super) role: &'static str,
+    pub(super) role: String,
     pub(super) tone: Tone,
-    pub(super) state: &'static str,
-    pub(super) facts: Vec<(&'static str, String)>,
+    pub(super) state: String,
+    pub(super) facts: Vec<(String, String)>,
     /// The URL and label of another member's page.
     pub(super) link: Option<(String, String)>,
 }
@@ -28,7 +28,7 @@ pub(super) struct Card {
 pub(super) struct Progress {
     pub(super) heading: String,
     /// For each node: its name, the CSS class of its `Tone`, and its status in the rollout, such as "restarting".
-    pub(super) steps: Vec<(String, &'static str, &'static str)>,
+    pub(super) steps: Vec<(String, &'static str, String)>,
     pub(super) note: String,
 }
 
@@ -39,10 +39,10 @@ pub(super) fn cards(situation: &Situation) -> Vec<Card> {
     members.sort_by_key(|member| (member.site.is_none(), member.site.clone()));
     let heading = |site: Option<&String>| match site {
         Some(site) if cluster.preferred_sites.contains(site) => {
-            say!(locale, "Lokasi {site}, pilihan untuk pemimpin", "Site {site}, preferred to lead")
+            text!(locale, "Lokasi {site}, pilihan untuk pemimpin", "Site {site}, preferred to lead")
         }
-        Some(site) => say!(locale, "Lokasi {site}", "Site {site}"),
-        None => say!(locale, "Tanpa lokasi", "No site"),
+        Some(site) => text!(locale, "Lokasi {site}", "Site {site}"),
+        None => text!(locale, "Tanpa lokasi", "No site"),
     };
     let mut cards = Vec::new();
     let mut previous = None;
@@ -59,38 +59,39 @@ fn card(member: &Member, situation: &Situation) -> Card {
     let (tone, state) = state(member, situation);
     let is_leader = cluster.leader == Some(member.id) && member.reachable && has_majority(cluster);
     let disk = match member.disk {
-        _ if !member.reachable => UNKNOWN,
-        DiskState::Plenty => locale.pick("Cukup", "Enough space"),
-        DiskState::NoUploads => locale.pick("Tanpa foto baru", "No new photos"),
-        DiskState::Scarce => locale.pick("Hampir penuh", "Nearly full"),
-        DiskState::Critical => locale.pick("Penuh", "Full"),
+        _ if !member.reachable => UNKNOWN.to_owned(),
+        DiskState::Plenty => text!(locale, "Cukup", "Enough space"),
+        DiskState::NoUploads => text!(locale, "Tanpa foto baru", "No new photos"),
+        DiskState::Scarce => text!(locale, "Hampir penuh", "Nearly full"),
+        DiskState::Critical => text!(locale, "Penuh", "Full"),
     };
     let behind = lag(member, cluster).map(|entries| locale.count(entries));
-    let behind = behind.map(|count| say!(locale, "{count} entri", "{count} entries"));
-    let round_trip =
-        member.round_trip_us.map(|us| format!("{}{}{} ms", us / 1_000, locale.pick(",", "."), us / 100 % 10));
+    let behind = behind.map(|count| text!(locale, "{count} entri", "{count} entries"));
+    let round_trip = member
+        .round_trip_us
+        .map(|us| format!("{}{}{} ms", us / 1_000, text!(locale, ",", "."), us / 100 % 10));
     Card {
         site: None,
         name: locale.node(member.id),
         is_here: member.id == cluster.node,
         is_leader,
         role: match member.role {
-            _ if is_leader => locale.pick("Pemimpin", "Leader"),
-            NodeRole::Voter => locale.pick("Anggota penuh", "Voter"),
-            NodeRole::Learner => locale.pick("Calon anggota", "Learner"),
-            NodeRole::Edge => locale.pick("Simpul tepi", "Edge"),
+            _ if is_leader => text!(locale, "Pemimpin", "Leader"),
+            NodeRole::Voter => text!(locale, "Anggota penuh", "Voter"),
+            NodeRole::Learner => text!(locale, "Calon anggota", "Learner"),
+            NodeRole::Edge => text!(locale, "Simpul tepi", "Edge"),
         },
         tone,
         state,
         facts: vec![
-            (locale.pick("Alamat", "Address"), member.peer_address.clone()),
-            (locale.pick("Rilis", "Release"), member.release.clone().unwrap_or_else(|| UNKNOWN.to_owned())),
-            (locale.pick("Tertinggal", "Lag"), behind.unwrap_or_else(|| UNKNOWN.to_owned())),
+            (text!(locale, "Alamat", "Address"), member.peer_address.clone()),
+            (text!(locale, "Rilis", "Release"), member.release.clone().unwrap_or_else(|| UNKNOWN.to_owned())),
+            (text!(locale, "Tertinggal", "Lag"), behind.unwrap_or_else(|| UNKNOWN.to_owned())),
             (
-                locale.pick("Waktu pulang pergi", "Round trip"),
+                text!(locale, "Waktu pulang pergi", "Round trip"),
                 round_trip.unwrap_or_else(|| UNKNOWN.to_owned()),
             ),
-            (locale.pick("Diska", "Disk"), disk.to_owned()),
+            (text!(locale, "Diska", "Disk"), disk),
         ],
         link: link(member, situation).filter(|_| member.id != cluster.node),
     }
@@ -99,27 +100,26 @@ fn card(member: &Member, situation: &Situation) -> Card {
 fn state(
     member: &Member,
     Situation { locale, now, conditions, memory, pause, .. }: &Situation,
-) -> (Tone, &'static str) {
+) -> (Tone, String) {
     let worst =
         conditions.iter().find(|one| one.node == Some(member.id) && one.severity() != Severity::Notice);
     let tone = worst.map_or(Tone::Good, |one| one.severity().into());
     let is_planned = memory.is_planned(member.id, *now);
-    let (tone, indonesian, english) = match worst.map(|one| one.kind) {
-        _ if is_planned && member.reachable => (Tone::Planned, "Sedang diganti", "In the rollout"),
-        _ if is_planned => (Tone::Planned, "Dinyalakan ulang, terencana", "Planned restart"),
-        _ if !member.reachable && *pause == Some(Pause::Starting) => {
-            (Tone::Planned, "Sedang dihubungi", "Connecting")
-        }
-        _ if !member.reachable => (tone, "Tidak terjangkau", "Unreachable"),
-        Some(Kind::StateDiffers) => (tone, "Data berbeda", "State differs"),
-        Some(Kind::DiskFull | Kind::DiskLow) => (tone, "Kurang tempat", "Short of space"),
-        _ if member.draining => (tone, "Diistirahatkan", "Drained"),
-        Some(Kind::NotReady) => (tone, "Belum siap", "Not ready"),
-        Some(Kind::Behind) => (tone, "Tertinggal", "Behind"),
-        Some(_) => (tone, "Perlu diperiksa", "Needs attention"),
-        None => (tone, "Berjalan", "Running"),
+    let is_connecting = !member.reachable && *pause == Some(Pause::Starting);
+    let state = match worst.map(|one| one.kind) {
+        _ if is_planned && member.reachable => text!(locale, "Sedang diganti", "In the rollout"),
+        _ if is_planned => text!(locale, "Dinyalakan ulang, terencana", "Planned restart"),
+        _ if is_connecting => text!(locale, "Sedang dihubungi", "Connecting"),
+        _ if !member.reachable => text!(locale, "Tidak terjangkau", "Unreachable"),
+        Some(Kind::StateDiffers) => text!(locale, "Data berbeda", "State differs"),
+        Some(Kind::DiskFull | Kind::DiskLow) => text!(locale, "Kurang tempat", "Short of space"),
+        _ if member.draining => text!(locale, "Diistirahatkan", "Drained"),
+        Some(Kind::NotReady) => text!(locale, "Belum siap", "Not ready"),
+        Some(Kind::Behind) => text!(locale, "Tertinggal", "Behind"),
+        Some(_) => text!(locale, "Perlu diperiksa", "Needs attention"),
+        None => text!(locale, "Berjalan", "Running"),
     };
-    (tone, locale.pick(indonesian, english))
+    (if is_planned || is_connecting { Tone::Planned } else { tone }, state)
 }
 
 /// Returns a link to a member's console, or to its public status page if the console URL is not unique. Members on
@@ -131,11 +131,14 @@ fn link(member: &Member, Situation { locale, summary, .. }: &Situation) -> Optio
     let is_unique = |url: &&String| summary.ops_urls.iter().filter(|(_, other)| other == *url).count() == 1;
     let id = member.id;
     if let Some(url) = own.filter(is_unique) {
-        let label = say!(locale, "Konsol simpul {id}", "Console of node {id}");
+        let label = text!(locale, "Konsol simpul {id}", "Console of node {id}");
         return Some((format!("{}/", url.trim_end_matches('/')), label));
     }
     let url = Some(&member.public_url).filter(is_web)?.trim_end_matches('/');
-    Some((format!("{url}/status"), say!(locale, "Status menurut simpul {id}", "Status as node {id} sees it")))
+    Some((
+        format!("{url}/status"),
+        text!(locale, "Status menurut simpul {id}", "Status as node {id} sees it"),
+    ))
 }
 
 /// Describes each node's progress in the last rollout. Does not use the text of the rollout's report, which may be in a
@@ -143,34 +146,38 @@ fn link(member: &Member, Situation { locale, summary, .. }: &Situation) -> Optio
 pub(super) fn progress(Situation { locale, now, cluster, memory, .. }: &Situation) -> Option<Progress> {
     let rollout = memory.rollout.as_ref()?;
     let report = &rollout.report;
-    let done = (Tone::Good.class(), locale.pick("selesai", "done"));
+    let done = (Tone::Good.class(), text!(locale, "selesai", "done"));
     let current = |id: u64| match cluster.nodes.iter().find(|member| member.id == id) {
-        _ if report.halted.is_some() => (Tone::Bad.class(), locale.pick("berhenti di sini", "stopped here")),
-        _ if !rollout.is_running(*now) => (Tone::Warning.class(), locale.pick("tanpa kabar", "no news")),
-        Some(member) if !member.reachable => {
-            (Tone::Planned.class(), locale.pick("dinyalakan ulang", "restarting"))
+        _ if report.halted.is_some() => {
+            (Tone::Bad.class(), text!(locale, "berhenti di sini", "stopped here"))
         }
-        Some(member) if member.draining => (Tone::Planned.class(), locale.pick("diistirahatkan", "drained")),
-        _ => (Tone::Planned.class(), locale.pick("diperiksa", "being checked")),
+        _ if !rollout.is_running(*now) => (Tone::Warning.class(), text!(locale, "tanpa kabar", "no news")),
+        Some(member) if !member.reachable => {
+            (Tone::Planned.class(), text!(locale, "dinyalakan ulang", "restarting"))
+        }
+        Some(member) if member.draining => {
+            (Tone::Planned.class(), text!(locale, "diistirahatkan", "drained"))
+        }
+        _ => (Tone::Planned.class(), text!(locale, "diperiksa", "being checked")),
     };
-    let steps = (report.done.iter().map(|id| (*id, done)))
+    let steps = (report.done.iter().map(|id| (*id, done.clone())))
         .chain(report.current.filter(|id| !report.done.contains(id)).map(|id| (id, current(id))))
-        .chain(report.waiting.iter().map(|id| (*id, ("", locale.pick("menunggu", "waiting")))))
-        .map(|(id, step)| (id, if rollout.has_ended { done } else { step }));
+        .chain(report.waiting.iter().map(|id| (*id, ("", text!(locale, "menunggu", "waiting")))))
+        .map(|(id, step)| (id, if rollout.has_ended { done.clone() } else { step }));
     let goal = match report.goal.as_str() {
-        "back" => locale.pick("rilis sebelumnya", "the previous release").to_owned(),
-        "settings" => locale.pick("pengaturan baru", "new settings").to_owned(),
-        "certificates" => locale.pick("sertifikat baru", "new certificates").to_owned(),
-        release => say!(locale, "rilis {release}", "release {release}"),
+        "back" => text!(locale, "rilis sebelumnya", "the previous release"),
+        "settings" => text!(locale, "pengaturan baru", "new settings"),
+        "certificates" => text!(locale, "sertifikat baru", "new certificates"),
+        release => text!(locale, "rilis {release}", "release {release}"),
     };
     let at = locale.time(rollout.at, *now);
     Some(Progress {
-        heading: say!(locale, "Pergantian ke {goal}", "Rollout of {goal}"),
+        heading: text!(locale, "Pergantian ke {goal}", "Rollout of {goal}"),
         steps: steps.map(|(id, (tone, step))| (locale.node(id), tone, step)).collect(),
         note: if rollout.has_ended {
-            say!(locale, "Selesai pada {at}.", "Finished at {at}.")
+            text!(locale, "Selesai pada {at}.", "Finished at {at}.")
         } else {
-            say!(locale, "Kabar terakhir pada {at}.", "Last report at {at}.")
+            text!(locale, "Kabar terakhir pada {at}.", "Last report at {at}.")
         },
     })
 }

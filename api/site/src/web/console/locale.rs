@@ -3,17 +3,9 @@
 use api_contract::dto::text::grouped;
 use tally::calendar::Zone;
 use tally::ids::LogTime;
-use texts::Language;
+use texts::{Language, text};
 
 use crate::web::datetime;
-
-/// Formats one sentence: `say!(locale, "kalimat {x}", "sentence {x}")`.
-macro_rules! say {
-    ($locale:expr, $indonesian:literal, $english:literal $(,)?) => {
-        if $locale.is_english() { format!($english) } else { format!($indonesian) }
-    };
-}
-pub(super) use say;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct Locale(pub(super) Language);
@@ -39,15 +31,11 @@ impl Locale {
     }
 
     pub(super) fn is_english(self) -> bool {
-        self.0 == Language::English
-    }
-
-    pub(super) fn pick(self, indonesian: &'static str, english: &'static str) -> &'static str {
-        if self.is_english() { english } else { indonesian }
+        self.0.is_english()
     }
 
     pub(super) fn count(self, count: u64) -> String {
-        grouped(count).replace('.', self.pick(".", ","))
+        grouped(count).replace('.', &text!(self, ".", ","))
     }
 
     pub(super) fn clock_separator(self) -> char {
@@ -57,11 +45,11 @@ impl Locale {
     /// Formats the time of day, with the date if `at` is not within the last twelve hours.
     pub(super) fn time(self, at: LogTime, now: LogTime) -> String {
         let date = if datetime::elapsed_ms(at, now) < 12 * 3_600_000 { "" } else { "%Y-%m-%d " };
-        datetime::clock(at, Zone::West, &format!("{date}{} WIB", self.pick("%H.%M.%S", "%H:%M:%S")))
+        datetime::clock(at, Zone::West, &text!(self, "{date}%H.%M.%S WIB", "{date}%H:%M:%S WIB"))
     }
 
     pub(super) fn node(self, id: u64) -> String {
-        say!(self, "Simpul {id}", "Node {id}")
+        text!(self, "Simpul {id}", "Node {id}")
     }
 }
 

@@ -22,11 +22,12 @@ use askama::Template;
 use cards::{Card, Progress, UNKNOWN};
 use history::Pause;
 pub use history::{Counters, History};
-use locale::{Locale, say};
+use locale::Locale;
 use situation::{Situation, Tone};
 use standing::Standing;
 use tally::ids::LogTime;
 use tally::units;
+use texts::text;
 use timeline::Chart;
 
 use super::assets;
@@ -68,7 +69,7 @@ struct Console {
     rollout: Option<Progress>,
     charts: [Chart; 3],
     events: Vec<(String, Tone, String)>,
-    facts: Vec<(&'static str, String)>,
+    facts: Vec<(String, String)>,
     listeners: Vec<(&'static str, [String; 5])>,
 }
 
@@ -90,7 +91,7 @@ pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
     // least the tone of a warning.
     let tone =
         if alarms.iter().any(|alarm| alarm.tone == Tone::Bad) { tone.min(Tone::Warning) } else { tone };
-    let title = say!(locale, "{here} \u{2013} konsol {name}", "{here} \u{2013} console of {name}");
+    let title = text!(locale, "{here} \u{2013} konsol {name}", "{here} \u{2013} console of {name}");
     Console {
         frame: Frame::new(title, Conditions::of(freshness)),
         locale,
@@ -122,12 +123,12 @@ fn verdict(
 ) -> (Tone, String) {
     if let Some(pause) = pause {
         let text = match pause {
-            Pause::Starting => say!(
+            Pause::Starting => text!(
                 locale,
                 "Simpul ini baru menyala dan sedang menghubungi simpul lain.",
                 "This node has just started and is contacting the others."
             ),
-            Pause::Transfer => say!(
+            Pause::Transfer => text!(
                 locale,
                 "Pemimpin sedang berganti sesuai rencana; formulir menunggu sebentar.",
                 "The leader is changing as planned; forms wait a moment."
@@ -136,14 +137,14 @@ fn verdict(
         return (Tone::Planned, text);
     }
     let refused = |why: String| {
-        (Tone::Bad, say!(locale, "Formulir TIDAK diterima: {why}.", "Forms are NOT accepted: {why}."))
+        (Tone::Bad, text!(locale, "Formulir TIDAK diterima: {why}.", "Forms are NOT accepted: {why}."))
     };
     match standing {
         Standing::Accepting { spare: 0 } => {
             let mut missing = cluster.nodes.iter().filter(|member| !member.reachable).peekable();
             let is_planned =
                 missing.peek().is_some() && missing.all(|member| memory.is_planned(member.id, *now));
-            let text = say!(
+            let text = text!(
                 locale,
                 "Formulir diterima, tetapi tidak boleh ada simpul lain yang gagal.",
                 "Forms are accepted, but no more nodes may fail."
@@ -152,25 +153,25 @@ fn verdict(
         }
         Standing::Accepting { spare } => {
             let nodes = if spare == 1 { "node" } else { "nodes" };
-            let text = say!(
+            let text = text!(
                 locale,
                 "Formulir diterima, dan masih boleh {spare} simpul gagal.",
                 "Forms are accepted, and {spare} more {nodes} may fail."
             );
             (Tone::Good, text)
         }
-        Standing::NoMajority { reached, voters } => refused(say!(
+        Standing::NoMajority { reached, voters } => refused(text!(
             locale,
             "dari sini hanya {reached} dari {voters} anggota penuh yang terjangkau",
             "only {reached} of {voters} voters can be reached from here"
         )),
-        Standing::NoLeader => refused(say!(
+        Standing::NoLeader => refused(text!(
             locale,
             "simpul ini tidak mendapat kabar dari pemimpin",
             "this node hears no leader"
         )),
         Standing::DisksFull => {
-            refused(say!(locale, "diska mayoritas simpul hampir penuh", "most disks are nearly full"))
+            refused(text!(locale, "diska mayoritas simpul hampir penuh", "most disks are nearly full"))
         }
     }
 }
@@ -179,11 +180,11 @@ fn facts(
     Situation { locale, cluster, summary, .. }: &Situation,
     (pages, bytes): (usize, usize),
     next_poll_ms: u32,
-) -> Vec<(&'static str, String)> {
+) -> Vec<(String, String)> {
     let (count, unknown) = (|number: usize| locale.count(units::to_u64(number)), || UNKNOWN.to_owned());
     let (level, newest) = (cluster.level, summary.level_newest);
     let level = if newest > level {
-        say!(locale, "{level} dari {newest}", "{level} of {newest}")
+        text!(locale, "{level} dari {newest}", "{level} of {newest}")
     } else {
         level.to_string()
     };
@@ -193,34 +194,37 @@ fn facts(
     };
     let days = cluster.certificates.iter().map(|one| one.days).min();
     vec![
-        (locale.pick("Formulir seluruhnya", "Forms in all"), locale.count(summary.forms)),
-        (locale.pick("Indeks", "Index"), locale.count(cluster.index)),
-        (locale.pick("Periode", "Term"), locale.count(cluster.term)),
-        (locale.pick("Pergantian pemimpin", "Leader changes"), locale.count(summary.leader_changes)),
-        (locale.pick("Tingkat fitur", "Feature level"), level),
-        (locale.pick("Antrean tulis", "Writes in flight"), count(summary.proposals_in_flight)),
-        (locale.pick("Ditolak karena penuh", "Writes shed"), locale.count(summary.proposals_refused)),
-        (locale.pick("Ruang diska", "Free disk space"), free),
+        (text!(locale, "Formulir seluruhnya", "Forms in all"), locale.count(summary.forms)),
+        (text!(locale, "Indeks", "Index"), locale.count(cluster.index)),
+        (text!(locale, "Periode", "Term"), locale.count(cluster.term)),
+        (text!(locale, "Pergantian pemimpin", "Leader changes"), locale.count(summary.leader_changes)),
+        (text!(locale, "Tingkat fitur", "Feature level"), level),
+        (text!(locale, "Antrean tulis", "Writes in flight"), count(summary.proposals_in_flight)),
+        (text!(locale, "Ditolak karena penuh", "Writes shed"), locale.count(summary.proposals_refused)),
+        (text!(locale, "Ruang diska", "Free disk space"), free),
         (
-            locale.pick("Sekali simpan", "Mean flush"),
+            text!(locale, "Sekali simpan", "Mean flush"),
             summary.flush_mean_us.map_or_else(unknown, |us| format!("{} \u{b5}s", locale.count(us))),
         ),
         (
-            locale.pick("Selisih jam", "Clock offset"),
+            text!(locale, "Selisih jam", "Clock offset"),
             summary.clock_deviation_ms.map_or_else(unknown, |ms| format!("{ms} ms")),
         ),
         (
-            locale.pick("Sisa masa sertifikat", "Certificates last"),
-            days.map_or_else(unknown, |days| say!(locale, "{days} hari", "{days} days")),
+            text!(locale, "Sisa masa sertifikat", "Certificates last"),
+            days.map_or_else(unknown, |days| text!(locale, "{days} hari", "{days} days")),
         ),
         (
-            locale.pick("Foto belum tersalin", "Photos to fetch"),
+            text!(locale, "Foto belum tersalin", "Photos to fetch"),
             locale.count(summary.attachments_missing.saturating_sub(summary.attachments_lost)),
         ),
         (
-            locale.pick("Halaman siap kirim", "Cached pages"),
+            text!(locale, "Halaman siap kirim", "Cached pages"),
             format!("{} ({} KiB)", count(pages), count(bytes / 1024)),
         ),
-        (locale.pick("Jeda muat ulang publik", "Readers poll every"), format!("{} s", next_poll_ms / 1_000)),
+        (
+            text!(locale, "Jeda muat ulang publik", "Readers poll every"),
+            format!("{} s", next_poll_ms / 1_000),
+        ),
     ]
 }

@@ -2,11 +2,12 @@
 
 use tally::calendar::Zone;
 use tally::ids::LogTime;
+use texts::text;
 
 use super::cards::UNKNOWN;
 use super::events::Event;
 use super::history::{Sample, WINDOW_MS};
-use super::locale::{Locale, say};
+use super::locale::Locale;
 use super::situation::{Situation, Tone};
 use crate::web::datetime;
 
@@ -16,7 +17,7 @@ const TICKS_MAX: u64 = 3;
 const EVENTS_SHOWN_MAX: usize = 20;
 
 pub(super) struct Chart {
-    pub(super) heading: &'static str,
+    pub(super) heading: String,
     pub(super) newest: String,
     /// For each grid line: its distance from the top in percent, and its label.
     pub(super) grid: [(u64, String); 3],
@@ -28,9 +29,9 @@ pub(super) struct Chart {
 
 pub(super) fn charts(situation: &Situation) -> [Chart; 3] {
     let locale = situation.locale;
-    let forms = locale.pick("Formulir per menit", "Forms a minute");
-    let latency = locale.pick("Lama menulis di sini, rata-rata (ms)", "Mean write latency here (ms)");
-    let lag = locale.pick("Tertinggal terjauh (entri)", "Largest lag (entries)");
+    let forms = text!(locale, "Formulir per menit", "Forms a minute");
+    let latency = text!(locale, "Lama menulis di sini, rata-rata (ms)", "Mean write latency here (ms)");
+    let lag = text!(locale, "Tertinggal terjauh (entri)", "Largest lag (entries)");
     [
         chart(situation, forms, |sample| Some(sample.forms_per_minute)),
         chart(situation, latency, |sample| sample.write_ms),
@@ -40,7 +41,7 @@ pub(super) fn charts(situation: &Situation) -> [Chart; 3] {
 
 fn chart(
     Situation { locale, now, memory, .. }: &Situation,
-    heading: &'static str,
+    heading: String,
     value: fn(&Sample) -> Option<u64>,
 ) -> Chart {
     let most = memory.samples.iter().filter_map(value).max().unwrap_or(0);
@@ -80,31 +81,31 @@ pub(super) fn events(
 
 fn describe(event: Event, locale: Locale) -> (Tone, String) {
     match event {
-        Event::Started => (Tone::Planned, say!(locale, "Simpul ini menyala", "This node started")),
-        Event::Leader(id) => (Tone::Planned, say!(locale, "Simpul {id} memimpin", "Node {id} leads")),
+        Event::Started => (Tone::Planned, text!(locale, "Simpul ini menyala", "This node started")),
+        Event::Leader(id) => (Tone::Planned, text!(locale, "Simpul {id} memimpin", "Node {id} leads")),
         Event::Lost { node, is_planned: true } => (
             Tone::Planned,
-            say!(locale, "Simpul {node} berhenti, terencana", "Node {node} stopped as planned"),
+            text!(locale, "Simpul {node} berhenti, terencana", "Node {node} stopped as planned"),
         ),
         Event::Lost { node, .. } => {
-            (Tone::Bad, say!(locale, "Simpul {node} tidak terjangkau", "Node {node} became unreachable"))
+            (Tone::Bad, text!(locale, "Simpul {node} tidak terjangkau", "Node {node} became unreachable"))
         }
-        Event::Reached(id) => (Tone::Good, say!(locale, "Simpul {id} terjangkau", "Node {id} is reachable")),
+        Event::Reached(id) => (Tone::Good, text!(locale, "Simpul {id} terjangkau", "Node {id} is reachable")),
         Event::Drained(id) => {
-            (Tone::Planned, say!(locale, "Simpul {id} diistirahatkan", "Node {id} was drained"))
+            (Tone::Planned, text!(locale, "Simpul {id} diistirahatkan", "Node {id} was drained"))
         }
-        Event::Joined(id) => (Tone::Planned, say!(locale, "Simpul {id} bergabung", "Node {id} joined")),
-        Event::Left(id) => (Tone::Planned, say!(locale, "Simpul {id} dikeluarkan", "Node {id} was removed")),
+        Event::Joined(id) => (Tone::Planned, text!(locale, "Simpul {id} bergabung", "Node {id} joined")),
+        Event::Left(id) => (Tone::Planned, text!(locale, "Simpul {id} dikeluarkan", "Node {id} was removed")),
         Event::Level(level) => (
             Tone::Planned,
-            say!(locale, "Tingkat fitur menjadi {level}", "The feature level rose to {level}"),
+            text!(locale, "Tingkat fitur menjadi {level}", "The feature level rose to {level}"),
         ),
-        Event::Accepting(true) => (Tone::Good, say!(locale, "Formulir diterima", "Forms are accepted")),
+        Event::Accepting(true) => (Tone::Good, text!(locale, "Formulir diterima", "Forms are accepted")),
         Event::Accepting(false) => {
-            (Tone::Bad, say!(locale, "Formulir tidak lagi diterima", "Forms are no longer accepted"))
+            (Tone::Bad, text!(locale, "Formulir tidak lagi diterima", "Forms are no longer accepted"))
         }
-        Event::RolloutBegan => (Tone::Planned, say!(locale, "Pergantian berjalan", "A rollout is running")),
-        Event::RolloutHalted => (Tone::Bad, say!(locale, "Pergantian berhenti", "The rollout stopped")),
-        Event::RolloutEnded => (Tone::Good, say!(locale, "Pergantian selesai", "The rollout finished")),
+        Event::RolloutBegan => (Tone::Planned, text!(locale, "Pergantian berjalan", "A rollout is running")),
+        Event::RolloutHalted => (Tone::Bad, text!(locale, "Pergantian berhenti", "The rollout stopped")),
+        Event::RolloutEnded => (Tone::Good, text!(locale, "Pergantian selesai", "The rollout finished")),
     }
 }
