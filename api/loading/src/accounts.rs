@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use api_contract::dto::master::AccountEntry;
 use api_contract::limits::PASSWORD_BYTES_MAX;
 use api_contract::words;
-use table::{Column, Fault, Row, Shape, cause};
+use table::{Column, Fault, Row, Shape};
 use tally::account::{Role, Scope, username_allowed};
+use texts::text;
 
 /// The columns of an imported table of accounts. Their Indonesian names match the account list in the back office. The
 /// `Kata sandi` (password) column of that list is ignored, because it only shows whether a password is set.
@@ -102,7 +103,7 @@ fn parse(row: &Row) -> Result<AccountRow, Fault> {
     if !username_allowed(&username) {
         return Err(row.fault(
             "username",
-            cause!(
+            text!(both:
                 "harus 1 sampai 64 dari a-z kecil, 0-9, titik, - dan _",
                 "must be 1 to 64 of lower-case a-z, 0-9, dot, - and _"
             ),
@@ -116,7 +117,7 @@ fn parse(row: &Row) -> Result<AccountRow, Fault> {
         // The error must not quote the cell, which holds a password.
         return Err(Fault::of_line(
             row.line(),
-            cause!(
+            text!(both:
                 "kata sandi lebih dari 1.024 bita atau berisi karakter rusak",
                 "the password is longer than 1,024 bytes or has a broken character"
             ),
@@ -124,12 +125,12 @@ fn parse(row: &Row) -> Result<AccountRow, Fault> {
     }
     let role = role(row).ok_or_else(|| {
         let known = Role::ALL.map(Role::name).join(", ");
-        row.fault("role", cause!("harus salah satu dari {known}", "must be one of {known}"))
+        row.fault("role", text!(both: "harus salah satu dari {known}", "must be one of {known}"))
     })?;
     let scope = Scope::parse(&row.code("scope")?).ok_or_else(|| {
         row.fault(
             "scope",
-            cause!(
+            text!(both:
                 "harus 0, atau kode wilayah atau TPS dengan 2, 4, 6, 10, atau 13 angka",
                 "must be 0, or the code of a region or station with 2, 4, 6, 10 or 13 digits"
             ),
@@ -141,7 +142,7 @@ fn parse(row: &Row) -> Result<AccountRow, Fault> {
         "tidak" | "no" | "false" | "salah" | "0" => Some(false),
         _ => {
             return Err(
-                row.fault("active", cause!("harus ya, tidak, atau kosong", "must be yes, no or empty"))
+                row.fault("active", text!(both: "harus ya, tidak, atau kosong", "must be yes, no or empty"))
             );
         }
     };

@@ -10,10 +10,11 @@ use api_contract::dto::text::numbered_name;
 use api_contract::error::ProblemBody;
 use futures_util::stream::{self, StreamExt as _};
 use serde::Serialize;
-use table::{Cause, cause};
+use table::Cause;
 use tally::region::{Level, RegionCode, StationCode};
 use tally::station::StationKind;
 use tally::units;
+use texts::text;
 
 use crate::register::{Register, StationRow};
 
@@ -159,7 +160,7 @@ impl Comparison {
         let Self { register, stored, dissolved, orphans, .. } = self;
         let mut has_parent = |known: &BTreeSet<RegionCode>, line: u64, parent: RegionCode| {
             let cause = match parent.ancestry().find_map(|above| dissolved.get_key_value(&above)) {
-                Some((region, successor)) => cause!(
+                Some((region, successor)) => text!(both:
                     "menambah TPS atau wilayah di {region}, yang sudah digabung atau dipindah ke {successor}; hapus baris ini, atau pakai kode yang baru",
                     "adds a station or region to {region}, which was merged into or moved to {successor}; remove this row, or use the new code"
                 ),
@@ -168,7 +169,7 @@ impl Comparison {
                     // Name the highest missing region. The rows below it are refused only because of that one.
                     let missing =
                         parent.ancestry().take_while(|above| !known.contains(above)).last().unwrap_or(parent);
-                    cause!(
+                    text!(both:
                         "ada di wilayah {missing}, yang belum terdaftar; perbaiki kodenya, atau muat wilayah itu lebih dahulu",
                         "lies in region {missing}, which is not registered; correct the code, or load that region first"
                     )

@@ -2,9 +2,10 @@
 
 use api_contract::ballot::ballot;
 use api_contract::dto::contests::{known_kind, known_kinds};
-use table::{Cause, cause};
+use table::Cause;
 use tally::contest::{Contest, ContestOption};
 use tally::election::Kind;
+use texts::text;
 
 /// Refuses two options with one ballot number. Candidates on the lists of different parties may share a number.
 pub fn check_numbers(contest: &Contest) -> Result<(), Cause> {
@@ -18,7 +19,7 @@ pub fn check_numbers(contest: &Contest) -> Result<(), Cause> {
         let list = choice.option.party.as_ref().filter(|_| is_listed(choice.option));
         let (id, number, name) = (contest.id, choice.number(), &choice.option.name);
         if let Some(other) = numbers.insert((list, number.clone()), name) {
-            return Err(cause!(
+            return Err(text!(both:
                 "{id}: {other:?} dan {name:?} sama-sama bernomor urut {number}; perbaiki order salah satunya",
                 "{id}: {other:?} and {name:?} both have the ballot number {number}; correct the order of one"
             ));
@@ -31,18 +32,18 @@ pub fn check_numbers(contest: &Contest) -> Result<(), Cause> {
 pub fn kind_warning(id: &str, kind: &str) -> Option<Cause> {
     let named = id.split_once('-').and_then(|(prefix, _)| Kind::of(prefix)).map(|named| named.id);
     match (known_kind(kind), named) {
-        (Some(known), _) if known != kind => Some(cause!(
+        (Some(known), _) if known != kind => Some(text!(both:
             "{id}: tersimpan dengan kind {kind:?}, sehingga tidak dihitung sebagai {known}; muat lagi dengan --corrections",
             "{id}: is stored with the kind {kind:?}, so it does not count as {known}; load it again with --corrections"
         )),
-        (_, Some(named)) if named != kind => Some(cause!(
+        (_, Some(named)) if named != kind => Some(text!(both:
             "{id}: kind {kind:?} membuatnya tidak ikut jumlah {named}; jika ini dapil {named}, tulis kind itu dan muat dengan --corrections",
             "{id}: the kind {kind:?} keeps it out of the sums of {named}; if it belongs there, write that kind and load it with --corrections"
         )),
         (Some(_), _) => None,
         (None, _) => {
             let known = known_kinds().collect::<Vec<_>>().join(", ");
-            Some(cause!(
+            Some(text!(both:
                 "{id}: kind {kind:?} tidak dikenal, jadi kontes ini tidak ikut jumlah pemilihan mana pun; yang dikenal: {known}",
                 "{id}: the kind {kind:?} is unknown, so this contest is in the sums of no election; known kinds: {known}"
             ))

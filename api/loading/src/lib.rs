@@ -9,7 +9,8 @@ mod comparison;
 pub mod contests;
 pub mod register;
 
-use table::{Column, Fault, Input, Shape, Table, cause};
+use table::{Column, Fault, Input, Shape, Table};
+use texts::text;
 
 pub use comparison::{Change, Comparison, halves};
 
@@ -70,11 +71,11 @@ pub fn open(input: &Input, shape: &Shape) -> Result<Table, Fault> {
         let hint = match nearest
             .filter(|(fit, _)| *fit > own && (fit.complete || fit.columns >= LIKENESS_COLUMNS_MIN))
         {
-            Some((_, verb)) => cause!(
+            Some((_, verb)) => text!(both:
                 "; berkas ini paling mirip tabel untuk `rakit import {verb}`",
                 "; the file looks most like a table for `rakit import {verb}`"
             ),
-            None => cause!(
+            None => text!(both:
                 "; ganti nama kolom; tallies, regions dan stations juga menerima --columns (docs/running/master-data.md)",
                 "; rename the columns; tallies, regions and stations also take --columns (docs/running/master-data.md)"
             ),
@@ -89,7 +90,7 @@ pub fn open(input: &Input, shape: &Shape) -> Result<Table, Fault> {
 pub fn repeated(row: &table::Row, first_line: u64) -> Fault {
     row.fault(
         0,
-        cause!(
+        text!(both:
             "sudah ada di baris {first_line} dengan isi lain; hapus salah satunya",
             "is in line {first_line} already, with other values; remove one of them"
         ),

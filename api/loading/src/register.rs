@@ -4,10 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use table::{Column, Fault, Row, Shape, cause, cell};
+use table::{Column, Fault, Row, Shape, cell};
 use tally::command::NAME_BYTES_MAX;
 use tally::region::{Level, RegionCode, StationCode};
 use tally::station::StationKind;
+use texts::text;
 
 const STATION_NUMBER_MAX: u32 = 999;
 const REGISTERED_MAX: u32 = 10_000_000;
@@ -73,7 +74,7 @@ pub fn station_code(row: &Row) -> Result<Result<StationCode, Fault>, Fault> {
     Ok(StationCode::parse(&row.code(0)?).ok_or_else(|| {
         row.fault(
             0,
-            cause!("harus kode TPS dengan 13 angka", "must be the code of a station, with 13 digits"),
+            text!(both: "harus kode TPS dengan 13 angka", "must be the code of a station, with 13 digits"),
         )
     }))
 }
@@ -90,7 +91,7 @@ impl Register {
         let code = RegionCode::parse(&row.code("kode")?).ok_or_else(|| {
             row.fault(
                 "kode",
-                cause!(
+                text!(both:
                     "harus kode Kemendagri dengan 2, 4, 6, atau 10 angka",
                     "must be a code of the Ministry of Home Affairs, with 2, 4, 6 or 10 digits"
                 ),
@@ -119,7 +120,7 @@ impl Register {
         let code = station_code(row)??;
         let registered = row.count("registered", REGISTERED_MAX)?;
         if registered == Some(0) {
-            return Err(row.fault("registered", cause!(
+            return Err(row.fault("registered", text!(both:
                 "akan menahan setiap formulir TPS ini; kosongkan jika jumlah pemilih belum diketahui",
                 "would hold every form of this station; leave it empty if the number of voters is not known"
             )));
@@ -172,7 +173,7 @@ fn check_size(stations: usize, row: &Row) -> Result<(), Fault> {
     }
     Err(Fault::of_line(
         row.line(),
-        cause!(
+        text!(both:
             "lebih dari 10 juta TPS; bagi menjadi beberapa berkas",
             "more than 10 million stations; split the file"
         ),
@@ -212,7 +213,7 @@ fn stations_of(row: &Row, village: RegionCode) -> Result<Vec<StationCode>, Fault
         _ => {
             return Err(row.fault(
                 "tps_ext_akhir",
-                cause!(
+                text!(both:
                     "harus diisi bersama tps_ext_awal, dan tidak lebih kecil",
                     "must be filled in together with tps_ext_awal, and must not be smaller"
                 ),
@@ -240,7 +241,7 @@ fn kind(row: &Row, code: StationCode) -> Result<Option<StationKind>, Fault> {
         let names = possible.iter().map(|kind| kind.name()).collect::<Vec<_>>().join(", ");
         row.fault(
             "kind",
-            cause!(
+            text!(both:
                 "tidak cocok dengan kode TPS ini; kosongkan, atau tulis: {names}",
                 "does not fit this station's code; leave it empty, or write: {names}"
             ),

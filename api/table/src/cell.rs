@@ -4,9 +4,10 @@
 
 use std::borrow::Cow;
 
+use texts::text;
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::{Cause, cause};
+use crate::Cause;
 
 const SUM_WORDS: [&str; 7] = ["jumlah", "jml", "total", "subtotal", "sub", "grand", "sum"];
 /// Words that mark a row as the total of valid or of invalid votes.
@@ -85,7 +86,7 @@ fn scientific(text: &str) -> Option<Result<String, Cause>> {
     let digits = Some(format!("{first}{rest}")).filter(|digits| first.len() == 1 && is_digits(digits))?;
     match digits.split_at_checked(exponent.parse::<usize>().ok()?.saturating_add(1)) {
         Some((whole, fraction)) => fraction.bytes().all(|digit| digit == b'0').then(|| Ok(whole.to_owned())),
-        None => Some(Err(cause!(
+        None => Some(Err(text!(both:
             "dibulatkan oleh lembar kerja dan angkanya hilang; ambil lagi berkas aslinya dan atur kolom ini sebagai teks",
             "was rounded by a spreadsheet and has lost digits; go back to the original file and format this column as text"
         ))),
@@ -126,7 +127,7 @@ pub fn count(text: &str, separator: u8) -> Result<Option<u64>, Cause> {
         [] => false,
     };
     if !grouped {
-        return Err(cause!(
+        return Err(text!(both:
             "bukan bilangan bulat; tulis angka saja, atau kosongkan jika tidak diketahui",
             "is not a whole number; write digits only, or leave it empty if unknown"
         ));
@@ -136,7 +137,7 @@ pub fn count(text: &str, separator: u8) -> Result<Option<u64>, Cause> {
         || whole != bare
         || [(' ', separator), ('.', b';'), (',', b',')].contains(&(mark, separator));
     if !clear {
-        return Err(cause!(
+        return Err(text!(both:
             "bisa berarti {digits} atau pecahan; tulis tanpa pemisah ribuan",
             "may mean {digits} or a fraction; write it without a thousands separator"
         ));

@@ -1,22 +1,12 @@
 //! Errors in a file, in Indonesian and in English.
 
+use texts::text;
+
 /// An error message quotes at most this many characters of a cell.
 const VALUE_CHARACTERS_MAX: usize = 60;
 
 /// The cause of an error and how to fix it.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Cause {
-    pub indonesian: String,
-    pub english: String,
-}
-
-/// Formats a [`Cause`]: `cause!("kalimat {x}", "sentence {x}")`.
-#[macro_export]
-macro_rules! cause {
-    ($indonesian:literal, $english:literal $(,)?) => {
-        $crate::Cause { indonesian: format!($indonesian), english: format!($english) }
-    };
-}
+pub type Cause = texts::Bilingual;
 
 /// A cause with its position in a file.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -43,7 +33,7 @@ impl Fault {
     }
 
     pub(crate) fn unreadable(error: impl std::fmt::Display) -> Self {
-        Self::of_file(cause!("tidak terbaca: {error}", "cannot be read: {error}"))
+        Self::of_file(text!(both: "tidak terbaca: {error}", "cannot be read: {error}"))
     }
 
     /// Line, column, value and cause as one sentence.
@@ -51,8 +41,8 @@ impl Fault {
         let Cause { indonesian, english } = &self.cause;
         match (self.line, self.cell.as_deref()) {
             (None, _) => self.cause.clone(),
-            (Some(line), None) => cause!("baris {line}: {indonesian}", "line {line}: {english}"),
-            (Some(line), Some((column, value))) => cause!(
+            (Some(line), None) => text!(both: "baris {line}: {indonesian}", "line {line}: {english}"),
+            (Some(line), Some((column, value))) => text!(both:
                 "baris {line}: kolom {column}: {value:?} {indonesian}",
                 "line {line}: column {column}: {value:?} {english}"
             ),

@@ -4,10 +4,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use csv::StringRecord;
+use texts::text;
 
 use crate::fault::shortened;
 use crate::records::Records;
-use crate::{Fault, Input, cause};
+use crate::{Fault, Input};
 
 /// The names of the first two columns of a rejects file. Such a file lists the rows that an import refused. The
 /// imported file's own columns come after these two.
@@ -148,7 +149,7 @@ impl Header {
                 candidates.truncate(1);
             }
         }
-        let empty = || Fault::of_file(cause!("tidak berisi apa pun", "is empty"));
+        let empty = || Fault::of_file(text!(both: "tidak berisi apa pun", "is empty"));
         candidates.pop().filter(|header| header.width > 0).ok_or_else(empty)
     }
 
@@ -198,7 +199,7 @@ impl Header {
 
     pub fn fault(&self, name: &str, cause: &crate::Cause) -> Fault {
         let (name, crate::Cause { indonesian, english }) = (shortened(name), cause);
-        Fault::of_line(self.line, cause!("kolom {name:?} {indonesian}", "column {name:?} {english}"))
+        Fault::of_line(self.line, text!(both: "kolom {name:?} {indonesian}", "column {name:?} {english}"))
     }
 
     /// Refuses a header with a missing, repeated or misspelled column.
@@ -214,7 +215,7 @@ impl Header {
             {
                 return Err(self.fault(
                     name,
-                    &cause!("ada dua kali; hapus salah satunya", "appears twice; remove one of them"),
+                    &text!(both: "ada dua kali; hapus salah satunya", "appears twice; remove one of them"),
                 ));
             }
             let distance_max = if key.len() < 8 { 1 } else { 2 };
@@ -227,7 +228,7 @@ impl Header {
             if let Some(known) = optional.flat_map(|column| &column.names).find(near) {
                 return Err(self.fault(
                     name,
-                    &cause!(
+                    &text!(both:
                         "tidak dikenal; tulis {known:?} jika itu maksudnya, atau hapus kolom ini",
                         "is unknown; write {known:?} if you mean that, or remove the column"
                     ),
@@ -238,7 +239,7 @@ impl Header {
             return Ok(());
         }
         if self.names.iter().any(|name| name.contains('\0')) {
-            return Err(Fault::of_file(cause!(
+            return Err(Fault::of_file(text!(both:
                 "bukan tabel; simpan sebagai CSV, .xlsx, atau .ods",
                 "is not a table; save it as CSV, .xlsx or .ods"
             )));
@@ -248,7 +249,7 @@ impl Header {
         let found = listed(self.names.iter().take(self.width).map(String::as_str));
         Err(Fault::of_line(
             self.line,
-            cause!(
+            text!(both:
                 "tidak ada kolom {missing}; kolom di baris ini: {found}",
                 "there is no column {missing}; this line has: {found}"
             ),

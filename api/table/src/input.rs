@@ -9,9 +9,10 @@ use std::path::Path;
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::bufread::MultiGzDecoder;
+use texts::text;
 
 use crate::spool::{Content, too_large};
-use crate::{Cause, Fault, cause, json, workbook};
+use crate::{Cause, Fault, json, workbook};
 
 /// Maximum file size after unpacking. For comparison, the whole country's forms for one kind of ballot take 500 MB as
 /// JSON.
@@ -37,7 +38,7 @@ pub struct Input {
 
 fn io_fault(error: &io::Error) -> Fault {
     if error.kind() == io::ErrorKind::FileTooLarge {
-        return Fault::of_file(cause!(
+        return Fault::of_file(text!(both:
             "isinya lebih dari {error}; bagi menjadi beberapa berkas",
             "holds more than {error}; split it into several files"
         ));
@@ -126,7 +127,7 @@ impl Input {
     pub fn into_rows(self) -> Result<Self, Fault> {
         let start = self.start().map_err(|error| io_fault(&error))?;
         if start.starts_with(b"\xd0\xcf\x11\xe0") || start.starts_with(b"%PDF") {
-            return Err(Fault::of_file(cause!(
+            return Err(Fault::of_file(text!(both:
                 "ini PDF, .xls lama, atau buku kerja bersandi; simpan sebagai .xlsx tanpa sandi, atau CSV",
                 "this is a PDF, an old .xls or a workbook with a password; save it as .xlsx without one, or as CSV"
             )));

@@ -9,9 +9,10 @@ use std::io::{self, BufRead};
 
 use serde::de::{DeserializeSeed, Deserializer, Error as _, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
+use texts::text;
 
+use crate::Fault;
 use crate::spool::{RowWriter, write_row};
-use crate::{Fault, cause};
 
 /// Keys under which an object may hold the list.
 const LISTS: [&str; 3] = ["stations", "regions", "accounts"];
@@ -58,7 +59,7 @@ impl EntryLimit {
     /// Returns the error for the file if an entry has exceeded `ENTRY_BYTES_MAX`.
     pub fn fault(&self) -> Option<Fault> {
         (self.0.get() > ENTRY_BYTES_MAX).then(|| {
-            Fault::of_file(cause!(
+            Fault::of_file(text!(both:
                 "satu isiannya lebih dari 1 MiB; hapus kunci yang tidak diperlukan",
                 "has an entry of more than 1 MiB; remove the keys that are not needed"
             ))

@@ -7,8 +7,9 @@ use std::io::{BufRead as _, BufReader, Read};
 
 use csv::StringRecord;
 use csv_core::ReadRecordResult;
+use texts::text;
 
-use crate::{Fault, Input, cause};
+use crate::{Fault, Input};
 
 const LINE_BYTES_MAX: usize = 1 << 20;
 /// Maximum number of line breaks in a quoted cell.
@@ -54,8 +55,10 @@ impl Records {
             line.extend(bytes.iter().take(length));
             self.text.consume(length + usize::from(end.is_some()));
             if line.len() > LINE_BYTES_MAX {
-                let cause =
-                    cause!("lebih dari 1 MiB; ini bukan tabel", "is longer than 1 MiB; this is not a table");
+                let cause = text!(both:
+                    "lebih dari 1 MiB; ini bukan tabel",
+                    "is longer than 1 MiB; this is not a table"
+                );
                 return Err(Fault::of_line(self.line + 1, cause));
             }
             if end == Some(b'\r') && self.text.fill_buf().map_err(Fault::unreadable)?.starts_with(b"\n") {

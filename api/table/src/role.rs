@@ -5,9 +5,11 @@
 
 use std::collections::BTreeSet;
 
+use texts::text;
+
 use crate::header::Spellings;
 use crate::sums::{Claim, Sums};
-use crate::{Cause, Fault, Header, Row, cause, cell, normalised};
+use crate::{Cause, Fault, Header, Row, cell, normalised};
 
 /// A title may have a label and a value, as in `Kecamatan: | Menteng`.
 const TITLE_PARTS_MAX: usize = 2;
@@ -263,7 +265,7 @@ fn other_header(row: &Row) -> Fault {
     let first = row.header().line;
     Fault::of_line(
         row.line(),
-        cause!(
+        text!(both:
             "judul kolom ini berbeda dari yang di baris {first}; muat tiap tabel dari berkasnya sendiri",
             "this header has other columns than that in line {first}; load each table from a file of its own"
         ),
@@ -273,7 +275,7 @@ fn other_header(row: &Row) -> Fault {
 fn wrong_sum(row: &Row) -> Fault {
     Fault::of_line(
         row.line(),
-        cause!(
+        text!(both:
             "tampak seperti jumlah, tetapi bukan jumlah baris di atas atau di bawahnya, jadi mungkin judul kolom tabel lain; perbaiki atau hapus baris ini",
             "looks like a sum, but is not that of the rows above or below, so it may be the header of another table; correct or remove this line"
         ),
@@ -288,14 +290,14 @@ fn unexplained(row: &Row) -> Fault {
     let (column, cause): (usize, Cause) = match missing {
         Some((column, _)) => (
             column,
-            cause!(
+            text!(both:
                 "kosong, jadi baris ini mungkin bagian dari baris di atasnya, atau judul kolom tabel lain; isi sel ini di setiap baris, tanpa sel gabungan, atau hapus baris ini",
                 "is empty, so this line may belong to the row above, or be the header of another table; fill in this cell in every row, without merged cells, or remove this line"
             ),
         ),
         None => (
             0,
-            cause!(
+            text!(both:
                 "tidak mengawali baris data, jadi baris ini mungkin judul kolom tabel lain; perbaiki atau hapus baris ini, dan muat tiap tabel dari berkasnya sendiri",
                 "begins no row of data, so this line may be the header of another table; correct or remove it, and load each table from a file of its own"
             ),

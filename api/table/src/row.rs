@@ -4,9 +4,10 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use csv::StringRecord;
+use texts::text;
 
 use crate::records::Record;
-use crate::{Cause, ColumnKey, Fault, Header, REJECT_COLUMNS, cause, cell};
+use crate::{Cause, ColumnKey, Fault, Header, REJECT_COLUMNS, cell};
 
 pub struct Row {
     header: Arc<Header>,
@@ -56,20 +57,20 @@ impl Row {
     pub fn check(&self) -> Result<(), Fault> {
         let (cells, width, all) = (self.record.cells.len(), self.header.width, self.header.names.len());
         let cause = if self.record.open_quote {
-            cause!(
+            text!(both:
                 "tanda kutip dibuka di baris ini dan tidak ditutup; tutup atau hapus",
                 "a quote opens in this line and is never closed; close or remove it"
             )
         } else if cells == width || cells == all || self.header.converted && cells < width {
             return Ok(());
         } else if cells < width {
-            cause!(
+            text!(both:
                 "{cells} sel, padahal ada {width} judul kolom; baris terpotong, lengkapi atau hapus",
                 "{cells} cells, but the header has {width}; the row is cut off, complete or remove it"
             )
         } else {
             let separator = char::from(self.header.separator);
-            cause!(
+            text!(both:
                 "{cells} sel, padahal ada {width} judul kolom; beri tanda kutip pada teks yang memuat {separator:?}",
                 "{cells} cells, but the header has {width}; put text that contains {separator:?} in quotes"
             )
@@ -105,7 +106,15 @@ impl Row {
             .map_err(|cause| self.fault(column, cause))?;
         let Some(count) = count else { return Ok(None) };
         let count = u32::try_from(count).ok().filter(|count| *count <= most);
-        count.map(Some).ok_or_else(|| self.fault(column, cause!("lebih dari {most}", "is more than {most}")))
+        count.map(Some).ok_or_else(|| {
+            self.fault(
+                column,
+                text!(both:
+                    "lebih dari {most}",
+                    "is more than {most}"
+                ),
+            )
+        })
     }
 
     /// Reads a code, and removes its dots and any marks that a spreadsheet added. Fails only if the spreadsheet rounded
@@ -118,11 +127,11 @@ impl Row {
     pub fn name(&self, column: impl ColumnKey, bytes_max: usize) -> Result<String, Fault> {
         let cause = match cell::name(&cell::unescaped(self.cell(column))) {
             Some(name) if (1..=bytes_max).contains(&name.len()) => return Ok(name),
-            Some(_) => cause!(
+            Some(_) => text!(both:
                 "harus nama sepanjang 1 sampai {bytes_max} bita",
                 "must be a name of 1 to {bytes_max} bytes"
             ),
-            None => cause!(
+            None => text!(both:
                 "berisi karakter rusak; ketik ulang dan simpan sebagai UTF-8",
                 "has a broken character; type it again and save as UTF-8"
             ),

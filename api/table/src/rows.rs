@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
+use texts::text;
+
 use crate::header::Spellings;
 use crate::records::{Record, Records};
 use crate::role::{self, Role, Roles};
-use crate::{Fault, Header, Input, Row, Shape, cause, cell};
+use crate::{Fault, Header, Input, Row, Shape, cell};
 
 /// Maximum number of lines in a file. The limit exists because callers keep some data in memory for each row. The
 /// largest real table has 1.6 million lines.
@@ -36,7 +38,7 @@ impl Table {
                 let line = header.line;
                 return Err(Fault::of_line(
                     record.line,
-                    cause!(
+                    text!(both:
                         "data di atas judul kolom di baris {line}; muat tiap tabel dari berkasnya sendiri",
                         "data above the header in line {line}; load each table from a file of its own"
                     ),
@@ -81,7 +83,7 @@ impl Table {
     ) -> Result<Option<Row>, Fault> {
         while let Some(record) = records.next()? {
             if record.line > LINE_MAX {
-                return Err(Fault::of_file(cause!(
+                return Err(Fault::of_file(text!(both:
                     "lebih dari 20 juta baris; bagi menjadi beberapa berkas",
                     "has more than 20 million lines; split it into several files"
                 )));

@@ -7,11 +7,12 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use calamine::{Data, Ods, Reader as _, Sheet, SheetVisible, Xlsx};
 use quick_xml::events::{BytesStart, Event};
+use texts::text;
 use zip::ZipArchive;
 
+use crate::Cause;
 use crate::fault::shortened;
 use crate::spool::{Content, RowWriter, too_large, write_row};
-use crate::{Cause, cause};
 
 const ODS_CONTENT: &str = "content.xml";
 /// Approximate bytes of memory per cell. The parser holds a whole `.ods` file in memory.
@@ -37,7 +38,7 @@ pub(crate) fn convert(content: Content, bytes_max: u64, rows: &mut RowWriter) ->
     let unread = catch_unwind(read).unwrap_or_else(|_| Err(io::Error::other("the workbook is damaged")))?;
     write_row(grid.rows, &grid.cells)?;
     let names = shortened(&unread.join(", "));
-    let note = cause!(
+    let note = text!(both:
         "hanya lembar berisi yang pertama dibaca, bukan {names}",
         "only the first sheet with data is read, not {names}"
     );

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use node_setup::failure::Failure;
-use node_setup::messages::{Language, language};
+use node_setup::messages::language;
 use node_setup::text;
 use table::{Cause, Fault, Input, Row, Shape, Table};
 
@@ -19,10 +19,7 @@ pub struct TableFile {
 
 /// The text of an error's cause, in the language that the environment selects.
 pub fn localised(cause: &Cause) -> &str {
-    match language() {
-        Language::Indonesian => &cause.indonesian,
-        Language::English => &cause.english,
-    }
+    cause.text(language())
 }
 
 /// Converts an error in a table into a usage failure that names the file.

@@ -13,7 +13,7 @@ use api_loading::accounts::{AccountList, AccountRow, is_account, shape};
 use node_client::client::Client;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
-use table::cause;
+use node_setup::text;
 use tally::account::Role;
 
 use super::codes::CodeStore;
@@ -36,7 +36,7 @@ pub fn read(file: &TableFile, codes: bool, rejects: &mut Rejects) -> Result<Acco
         } else {
             Err(row.fault(
                 "username",
-                cause!(
+                text!(both:
                     "tidak punya kata sandi; isi kolom password, atau buat kode dengan --codes DIR",
                     "has no password; fill in the column password, or make codes with --codes DIR"
                 ),

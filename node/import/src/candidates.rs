@@ -8,8 +8,9 @@ use api_contract::dto::contests::{Contest, ContestOption};
 use api_loading::candidates_shape;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
+use node_setup::text;
 use serde_json::Value;
-use table::{Fault, cause, normalised};
+use table::{Fault, normalised};
 use tally::command::NAME_BYTES_MAX;
 
 use super::constituencies::{BALLOT_NUMBER_MAX, ConstituencyEntry, Party, number};
@@ -37,7 +38,7 @@ pub fn read(
         capacity.next().ok_or_else(|| {
             Fault::of_line(
                 row.line(),
-                cause!(
+                text!(both:
                     "lebih dari 2 juta calon; bagi per provinsi",
                     "more than 2 million candidates; split the file by province"
                 ),
@@ -47,7 +48,7 @@ pub fn read(
         let constituency = constituencies.get(&code).ok_or_else(|| {
             row.fault(
                 "kode_dapil",
-                cause!("tidak ada di tabel --constituencies", "is not in the table of --constituencies"),
+                text!(both: "tidak ada di tabel --constituencies", "is not in the table of --constituencies"),
             )
         })?;
         let party = names
@@ -56,7 +57,7 @@ pub fn read(
         if party.is_none() && constituency.kind.council.is_some() {
             return Err(row.fault(
                 "partai",
-                cause!(
+                text!(both:
                     "bukan partai di dapil ini; tulis nomor atau nama dari tabel --parties",
                     "is no party in this constituency; write a number or name from the table of --parties"
                 ),
@@ -66,7 +67,7 @@ pub fn read(
         if party.is_some_and(|party| party.name == name) {
             return Err(row.fault(
                 "nama",
-                cause!(
+                text!(both:
                     "adalah partai, bukan calon; hapus baris ini",
                     "is the party, not a candidate; remove this row"
                 ),
@@ -76,7 +77,7 @@ pub fn read(
         match lists.entry(code).or_default().insert(key, name.into()) {
             Some(other) => Err(row.fault(
                 "nomor_urut",
-                cause!("sudah dipakai oleh {other:?}", "is already the number of {other:?}"),
+                text!(both: "sudah dipakai oleh {other:?}", "is already the number of {other:?}"),
             )),
             None => Ok(()),
         }

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 use api_loading::{constituencies_shape, parties_shape};
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
-use table::{Fault, Row, cause, normalised};
+use node_setup::text;
+use table::{Fault, Row, normalised};
 use tally::command::NAME_BYTES_MAX;
 use tally::election::{KINDS, Kind};
 use tally::ids::ContestId;
@@ -59,7 +60,10 @@ pub(super) fn number(row: &Row, column: &str, most: u32) -> Result<u32, Fault> {
     number.ok_or_else(|| {
         row.fault(
             column,
-            cause!("harus bilangan bulat dari 1 sampai {most}", "must be a whole number from 1 to {most}"),
+            text!(both:
+                "harus bilangan bulat dari 1 sampai {most}",
+                "must be a whole number from 1 to {most}"
+            ),
         )
     })
 }
@@ -73,7 +77,7 @@ fn code(row: &Row, kind: &Kind) -> Result<String, Fault> {
     if is_number && ContestId::parse(&format!("{}-{code}", kind.id)).is_some() {
         return Ok(code);
     }
-    let cause = cause!(
+    let cause = text!(both:
         "harus 1 sampai 10 angka, boleh dengan akhiran seperti -psu",
         "must be 1 to 10 digits, and may have a suffix such as -psu"
     );
@@ -89,7 +93,7 @@ fn regions(row: &Row) -> Result<Vec<RegionCode>, Fault> {
     codes.collect::<Option<_>>().ok_or_else(|| {
         row.fault(
             "kode_wilayah",
-            cause!(
+            text!(both:
                 "harus kode 2, 4, 6, atau 10 angka, dipisah spasi; atur kolom ini sebagai teks",
                 "must be codes of 2, 4, 6 or 10 digits with spaces between; format the column as text"
             ),
@@ -102,7 +106,7 @@ fn kind(row: &Row) -> Result<&'static Kind, Fault> {
     let name = name.trim_end_matches("_ri");
     KINDS.iter().find(|kind| kind.id == name || normalised(kind.name) == name).ok_or_else(|| {
         let known = KINDS.map(|kind| kind.name).join(", ");
-        row.fault("jenis_dapil", cause!("harus salah satu dari {known}", "must be one of {known}"))
+        row.fault("jenis_dapil", text!(both: "harus salah satu dari {known}", "must be one of {known}"))
     })
 }
 
@@ -113,7 +117,7 @@ pub fn read(file: &TableFile) -> Result<BTreeMap<String, ConstituencyEntry>, Fai
     let overlap = |line: u64, region: RegionCode, other: u64| {
         Fault::of_line(
             line,
-            cause!(
+            text!(both:
                 "kolom kode_wilayah: {region} sudah tercakup oleh baris {other}; hapus salah satunya",
                 "column kode_wilayah: {region} is already covered by line {other}; remove one of them"
             ),
@@ -148,7 +152,7 @@ pub fn read(file: &TableFile) -> Result<BTreeMap<String, ConstituencyEntry>, Fai
             let first = entry.line;
             return Err(row.fault(
                 column,
-                cause!(
+                text!(both:
                     "berbeda dari baris {first} dengan kode_dapil yang sama",
                     "differs from line {first} with the same kode_dapil"
                 ),
@@ -160,7 +164,7 @@ pub fn read(file: &TableFile) -> Result<BTreeMap<String, ConstituencyEntry>, Fai
             return Ok(());
         }
         if row.cell("kode_wilayah").is_empty() {
-            return Err(row.fault("kode_wilayah", cause!("harus diisi", "must be filled in")));
+            return Err(row.fault("kode_wilayah", text!(both: "harus diisi", "must be filled in")));
         }
         for region in regions(row)? {
             if let Some(other) = lines.insert((kind.id, region), row.line()) {
@@ -183,15 +187,33 @@ pub fn read(file: &TableFile) -> Result<BTreeMap<String, ConstituencyEntry>, Fai
 pub fn parties(file: &TableFile) -> Result<Vec<Party>, Failure> {
     let mut parties: Vec<Party> = Vec::new();
     file.rows(&parties_shape(), |row| {
-        let (number, name) = (number(row, "nomor_urut", BALLOT_NUMBER_MAX)?, row.name("nama", NAME_BYTES_MAX)?);
-        if let Some(other) = parties.iter().find(|other| other.number == number || normalised(&other.name) == normalised(&name)) {
+        let (number, name) =
+            (number(row, "nomor_urut", BALLOT_NUMBER_MAX)?, row.name("nama", NAME_BYTES_MAX)?);
+        if let Some(other) = parties
+            .iter()
+            .find(|other| other.number == number || normalised(&other.name) == normalised(&name))
+        {
             let column = if other.number == number { "nomor_urut" } else { "nama" };
-            return Err(row.fault(column, cause!("muncul dua kali; hapus salah satunya", "appears twice; remove one of them")));
+            return Err(row.fault(
+                column,
+                text!(both:
+                    "muncul dua kali; hapus salah satunya",
+                    "appears twice; remove one of them"
+                ),
+            ));
         }
         let region = match regions(row)?.as_slice() {
             [] | [RegionCode::NATION] => None,
             [region] => Some(*region),
-            _ => return Err(row.fault("kode_wilayah", cause!("harus satu kode saja", "must be a single code"))),
+            _ => {
+                return Err(row.fault(
+                    "kode_wilayah",
+                    text!(both:
+                        "harus satu kode saja",
+                        "must be a single code"
+                    ),
+                ));
+            }
         };
         parties.push(Party { number, name, region });
         Ok(())

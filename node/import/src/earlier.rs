@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use api_contract::dto::earlier::EarlierContestant;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
-use table::{Column, Fault, Row, Shape, cause};
+use node_setup::text;
+use table::{Column, Fault, Row, Shape};
 use tally::contest::same_name;
 use tally::earlier::{CONTESTANTS_MAX, NAME_BYTES_MAX};
 use tally::region::RegionCode;
@@ -32,14 +33,14 @@ pub fn shape() -> Shape {
 
 fn contestant(row: &Row) -> Result<(RegionCode, EarlierContestant), Fault> {
     let region = RegionCode::parse(&row.code("kode_wilayah")?).ok_or_else(|| {
-        let cause = cause!(
+        let cause = text!(both:
             "harus 0, atau kode 2, 4, 6, atau 10 angka",
             "must be 0, or a code of 2, 4, 6 or 10 digits"
         );
         row.fault("kode_wilayah", cause)
     })?;
     let votes = row.count("suara", VOTES_MAX)?.ok_or_else(|| {
-        row.fault("suara", cause!("kosong; isi jumlah suaranya", "is empty; fill in the votes"))
+        row.fault("suara", text!(both: "kosong; isi jumlah suaranya", "is empty; fill in the votes"))
     })?;
     let compared = !table::cell::is_unknown(row.cell("nomor_sekarang"));
     let number_now = compared.then(|| number(row, "nomor_sekarang", NUMBER_MAX)).transpose()?;
@@ -47,7 +48,7 @@ fn contestant(row: &Row) -> Result<(RegionCode, EarlierContestant), Fault> {
 }
 
 fn too_many(region: RegionCode) -> table::Cause {
-    cause!(
+    text!(both:
         "wilayah {region} punya lebih dari {CONTESTANTS_MAX} peserta; pakai jumlah per partai, dengan ejaan yang sama di tiap wilayah",
         "region {region} has more than {CONTESTANTS_MAX} contestants; use totals by party, spelled alike in every region"
     )
@@ -69,7 +70,7 @@ pub fn read(
         }
         let (region, contestant) = contestant(row)?;
         if contestant.number_now.is_some_and(|number| !numbers.is_empty() && !numbers.contains(&number)) {
-            return Err(row.fault("nomor_sekarang", cause!(
+            return Err(row.fault("nomor_sekarang", text!(both:
                 "bukan nomor urut di pemilihan ini; perbaiki, atau kosongkan",
                 "is no ballot number of this contest; correct it, or leave it empty"
             )));
@@ -77,10 +78,14 @@ pub fn read(
         let known = totals.entry(region).or_default();
         if table::cell::begins_like_sum(&contestant.name) {
             let sum: u64 = known.iter().map(|other| u64::from(other.votes)).sum();
-            return (sum == u64::from(contestant.votes)).then_some(()).ok_or_else(|| row.fault("peserta", cause!(
+            if sum == u64::from(contestant.votes) {
+                return Ok(());
+            }
+            let cause = text!(both:
                 "tampak seperti jumlah, tetapi baris di atasnya berjumlah {sum}; hapus baris ini, atau ganti namanya",
                 "looks like a sum, but the rows above it add up to {sum}; remove this row, or rename it"
-            )));
+            );
+            return Err(row.fault("peserta", cause));
         }
         let position = known.iter().position(|other| same_name(&other.name, &contestant.name));
         let first_line =
@@ -89,7 +94,7 @@ pub fn read(
             Some(other) if (other.votes, other.number_now) == (contestant.votes, contestant.number_now) => {
                 Ok(())
             }
-            Some(_) => Err(row.fault("peserta", cause!(
+            Some(_) => Err(row.fault("peserta", text!(both:
                 "sudah ada di baris {first_line} untuk wilayah ini, dengan angka lain; hapus salah satunya",
                 "is in line {first_line} for this region, with other numbers; remove one of them"
             ))),
@@ -101,7 +106,7 @@ pub fn read(
         }
     })?;
     if totals.is_empty() {
-        return Err(file.failure(&Fault::of_file(cause!("tidak ada baris data", "has no rows of data"))));
+        return Err(file.failure(&Fault::of_file(text!(both: "tidak ada baris data", "has no rows of data"))));
     }
     Ok((totals, lines.into_iter().rev().map(|((region, _), line)| (region, line)).collect()))
 }
@@ -142,7 +147,7 @@ pub fn sum_upwards(
             continue;
         }
         let sum = sum_below(&all, region).ok_or_else(|| {
-            file.failure(&Fault::of_file(cause!(
+            file.failure(&Fault::of_file(text!(both:
                 "jumlah suara wilayah {region} terlalu besar; periksa kolom suara",
                 "the sum of votes in region {region} is too large; check the column suara"
             )))

@@ -13,7 +13,7 @@ use http::Method;
 use node_client::client::{CallError, Client};
 use node_setup::failure::Failure;
 use node_setup::text;
-use table::{Cause, cause};
+use table::Cause;
 use tally::attachment::MediaType;
 use tally::units::to_u64;
 
@@ -74,20 +74,20 @@ pub fn read_image(path: &Path) -> Result<Vec<u8>, Cause> {
     let read =
         std::fs::File::open(path).and_then(|file| file.take(UPLOAD_BYTES_MAX + 1).read_to_end(&mut bytes));
     if let Err(error) = read {
-        return Err(cause!(
+        return Err(text!(both:
             "tidak dapat dibaca: {error}; periksa nama dan letak berkasnya",
             "cannot be read: {error}; check the file's name and place"
         ));
     }
     if MediaType::detect(&bytes).is_none_or(|found| found == MediaType::Pdf) {
-        return Err(cause!(
+        return Err(text!(both:
             "bukan gambar JPEG, PNG, atau WebP; simpan dalam salah satu bentuk itu",
             "is no JPEG, PNG or WebP image; save it as one"
         ));
     }
     if to_u64(bytes.len()) > UPLOAD_BYTES_MAX {
         let most = UPLOAD_BYTES_MAX >> 20;
-        return Err(cause!(
+        return Err(text!(both:
             "lebih dari {most} MiB; perkecil gambarnya",
             "is larger than {most} MiB; scale it down"
         ));

@@ -14,7 +14,7 @@ use node_client::client::Client;
 use node_client::table_file::{TableFile, localised};
 use node_setup::failure::Failure;
 use node_setup::text;
-use table::{Fault, Row, cause, cell};
+use table::{Fault, Row, cell};
 use tally::contest::same_name;
 use tally::organiser::{PROFILES_MAX, SHORT_NAME_BYTES_MAX};
 
@@ -95,7 +95,7 @@ impl Profiles {
         if let Some(Entry { line, .. }) = short_name.as_ref().and_then(|_| entries.iter().find(is_namesake)) {
             return Err(row.fault(
                 SHORT_NAME,
-                cause!(
+                text!(both:
                     "sudah dipakai di baris {line}; pilih yang lain",
                     "is already used in line {line}; choose another"
                 ),
@@ -132,7 +132,7 @@ impl Profiles {
             if let Some(entry) = entries.get(PROFILES_MAX) {
                 return Err(Fault::of_line(
                     entry.line,
-                    cause!(
+                    text!(both:
                         "nama_singkat dan foto hanya untuk paling banyak {PROFILES_MAX} peserta; kosongkan kolom itu",
                         "nama_singkat and foto are for at most {PROFILES_MAX} contestants; empty these columns"
                     ),
@@ -142,7 +142,7 @@ impl Profiles {
             if let Some(entry) = entries.iter().find(|entry| has_portraits && entry.portrait.is_none()) {
                 return Err(Fault::of_line(
                     entry.line,
-                    cause!(
+                    text!(both:
                         "kolom foto kosong; beri foto untuk semua peserta pemilihan ini, atau tidak sama sekali",
                         "column foto is empty; give a portrait for all contestants of this contest, or for none"
                     ),

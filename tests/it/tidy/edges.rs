@@ -16,11 +16,11 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ("store", &["tally"]),
     ("bucket", &["tally"]),
     ("cluster", &["store", "tally", "texts"]),
-    ("table", &[]),
+    ("table", &["texts"]),
     ("sms", &["tally"]),
     ("api-contract", &["table", "tally", "texts"]),
     ("api-http", &[]),
-    ("api-loading", &["api-contract", "table", "tally"]),
+    ("api-loading", &["api-contract", "table", "tally", "texts"]),
     ("api-reads", &["api-contract", "api-http", "tally", "texts", "transparency"]),
     (
         "api-site",

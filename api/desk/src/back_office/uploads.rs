@@ -8,8 +8,9 @@ use api_contract::limits::BULK_BYTES_MAX;
 use api_loading::accounts::{self, AccountList};
 use api_loading::register::{Register, regions_shape, stations_shape};
 use bytes::Bytes;
-use table::{Fault, Input, Row, Shape, cause};
+use table::{Fault, Input, Row, Shape};
 use tally::units::to_u64;
+use texts::text;
 
 use super::failure::Failure;
 
@@ -89,7 +90,10 @@ fn contests(input: &Input) -> Result<serde_json::Value, Failure> {
     // Read no more than the API's body limit, because parsed JSON takes many times as much memory as its text.
     let text = input.text().take(to_u64(BULK_BYTES_MAX));
     let value: serde_json::Value = serde_json::from_reader(text).map_err(|error| {
-        let cause = cause!("bukan JSON yang sah, atau lebih dari 4 MB", "not valid JSON, or more than 4 MB");
+        let cause = text!(both:
+            "bukan JSON yang sah, atau lebih dari 4 MB",
+            "not valid JSON, or more than 4 MB"
+        );
         failure([Fault::of_line(to_u64(error.line()), cause)])
     })?;
     if value.get("contests").is_some() {

@@ -5,7 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api_loading::repeated;
-use table::{Fault, Row, cause};
+use node_setup::text;
+use table::{Fault, Row};
 use tally::form::{Ballots, Form, People, Turnout};
 use tally::region::StationCode;
 use tally::station::CountKind;
@@ -71,7 +72,7 @@ impl Reader<'_> {
         let Selection::Unclear(column) = self.layout.selection(row) else { return Ok(()) };
         Err(row.fault(
             column,
-            cause!(
+            text!(both:
                 "kosong, jadi [only] tidak dapat memilih baris ini; isi sel ini di setiap baris, tanpa sel gabungan",
                 "is empty, so [only] cannot tell whether to read this row; fill in this cell in every row, without merged cells"
             ),
@@ -114,7 +115,7 @@ impl Reader<'_> {
         for row in rows {
             if marks::count_kind(row).ok() != marks::count_kind(&rows[0]).ok() {
                 let first = rows[0].line();
-                return Err(row.fault(0, cause!(
+                return Err(row.fault(0, text!(both:
                     "punya jenis penghitungan lain di baris {first}; sisakan satu penghitungan, dan tulis jenisnya di setiap barisnya",
                     "has another kind of count in line {first}; keep one count, and give its kind in each of its rows"
                 )));
@@ -130,7 +131,7 @@ impl Reader<'_> {
                 let (key, first) = (keyed.key(row), copies[0].line());
                 return Err(Fault::of_line(
                     row.line(),
-                    cause!(
+                    text!(both:
                         "{key:?} sudah ada di baris {first} untuk TPS ini; hapus salah satunya",
                         "{key:?} is in line {first} already for this station; remove one of them"
                     ),
@@ -151,7 +152,7 @@ impl Reader<'_> {
             let row = copies[0];
             let Some(Some(position)) = keyed.boxes.get(key) else {
                 let key = keyed.key(row);
-                let cause = cause!(
+                let cause = text!(both:
                     "{key:?} tidak dipetakan; tulis di [columns] atau di ignore",
                     "{key:?} is not mapped; name it under [columns] or in ignore"
                 );
@@ -186,7 +187,7 @@ impl Reader<'_> {
             return Content::WrongCount(layout.fault(
                 first,
                 position,
-                cause!(
+                text!(both:
                     "tidak diketahui, padahal suara lain ada; tulis angkanya, 0 jika tanpa suara",
                     "is not known, though other votes are; write its number, 0 for no votes"
                 ),

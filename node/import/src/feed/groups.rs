@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
-use table::{Fault, Row, cause};
+use node_setup::text;
+use table::{Fault, Row};
 
 #[derive(Clone, Copy, Default)]
 struct Size {
@@ -35,7 +36,7 @@ impl Groups {
         let rows = size.rows;
         Err(row.fault(
             0,
-            cause!(
+            text!(both:
                 "ada di {rows} baris, terlalu banyak untuk satu TPS; periksa kolom ini",
                 "is in {rows} rows, too many for one station; check this column"
             ),
@@ -113,7 +114,7 @@ impl Pass<'_> {
     /// Prepares the next pass. Returns false if no group is left.
     fn restart(&mut self) -> Result<bool, Fault> {
         if !self.waiting.is_empty() {
-            return Err(Fault::of_file(cause!(
+            return Err(Fault::of_file(text!(both:
                 "berubah saat dibaca; jalankan lagi impor ini",
                 "changed while it was read; run this import again"
             )));

@@ -8,7 +8,7 @@ use api_loading::boxes::{self, BoxColumn, LEADING_BOXES};
 use node_client::table_file::{TableFile, localised};
 use node_setup::failure::Failure;
 use node_setup::text;
-use table::{Cause, Column, Fault, Header, Row, Shape, cause, normalised};
+use table::{Cause, Column, Fault, Header, Row, Shape, normalised};
 use tally::contest::{Contest, ContestOption};
 
 use super::marks;
@@ -254,7 +254,7 @@ impl Layout {
         let Some(column) = missing.and_then(|position| self.sources[position].first()) else { return Ok(()) };
         Err(header.fault(
             header.advised_name(&self.shape.columns[*column]),
-            &cause!(
+            &text!(both:
                 "tidak ada, padahal kolom lain dari bagian yang sama ada; tambahkan, atau hapus semuanya",
                 "is missing beside the other columns of its part; add it, or remove them all"
             ),
@@ -323,7 +323,7 @@ impl Layout {
     pub(super) fn add(&self, sum: Option<u32>, row: &Row, column: usize) -> Result<Option<u32>, Fault> {
         let Some((sum, term)) = sum.zip(self.count(row, column)?) else { return Ok(None) };
         let overflow =
-            || row.fault(column, cause!("membuat jumlahnya terlalu besar", "makes the sum too large"));
+            || row.fault(column, text!(both: "membuat jumlahnya terlalu besar", "makes the sum too large"));
         sum.checked_add(term).map(Some).ok_or_else(overflow)
     }
 
@@ -352,7 +352,7 @@ impl Layout {
             Some(column) if row.header().spelling(*column).is_some() => row.fault(*column, cause),
             _ => {
                 let (name, Cause { indonesian, english }) = (self.column_name(row, position), cause);
-                Fault::of_line(row.line(), cause!("{name} {indonesian}", "{name} {english}"))
+                Fault::of_line(row.line(), text!(both: "{name} {indonesian}", "{name} {english}"))
             }
         }
     }

@@ -2,7 +2,8 @@
 
 use api_contract::words;
 use node_client::table_file::TableFile;
-use table::{Column, Fault, Row, cause, normalised};
+use node_setup::text;
+use table::{Column, Fault, Row, normalised};
 use tally::ids::ContestId;
 use tally::station::CountKind;
 
@@ -99,7 +100,7 @@ pub(super) fn check_state(row: &Row) -> Result<(), Fault> {
     }
     Err(row.fault(
         STATE,
-        cause!(
+        text!(both:
             "berarti formulir ini tidak dihitung di sumbernya; kosongkan sel ini untuk tetap memuatnya",
             "means that its source does not count this form; empty this cell to load it all the same"
         ),
@@ -129,7 +130,7 @@ pub(crate) fn count_kind(row: &Row) -> Result<CountKind, Fault> {
         other => NO.contains(&other).then_some(CountKind::Regular),
     };
     CountKind::ALL.into_iter().filter(|kind| *kind != CountKind::Unmarked).find(is_named).or_else(short).or_else(answer).ok_or_else(|| {
-        row.fault(KIND, cause!(
+        row.fault(KIND, text!(both:
             "harus kosong, Reguler, PSU, PSS, PSL, HSU, atau nama lengkapnya, seperti Pemungutan Suara Ulang",
             "must be empty, regular, revote, delayed_vote, continued_vote, recount, delayed_count, or KPU's term for it"
         ))

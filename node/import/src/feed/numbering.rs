@@ -5,7 +5,8 @@
 
 use api_contract::ballot::{Choice, ballot};
 use clap::ValueEnum;
-use table::{Cause, cause, normalised};
+use node_setup::text;
+use table::{Cause, normalised};
 use tally::contest::ContestOption;
 
 /// Maximum number of options listed in one message.
@@ -56,7 +57,7 @@ pub(super) fn ambiguity<'n>(
     let ids: Vec<String> = options.iter().take(2).map(|option| format!("votes.{}", option.id)).collect();
     let (ids, by_number) =
         (ids.join(", "), if by_number(options).is_some() { "--vote-columns number, " } else { "" });
-    Some(cause!(
+    Some(text!(both:
         "kolom suara_pN dapat berarti nomor urut atau posisi dalam pemilihan ini, dan keduanya berbeda; pakai {by_number}--vote-columns position ({columns}), atau nama kolom seperti {ids}",
         "the columns suara_pN may mean ballot numbers or positions in this contest, and these differ; use {by_number}--vote-columns position ({columns}), or column names such as {ids}"
     ))

@@ -10,7 +10,8 @@ use api_loading::register::station_code;
 use futures_util::stream::{self, StreamExt as _};
 use node_client::client::Client;
 use node_setup::failure::Failure;
-use table::{Cause, Fault, Row, cause, cell, normalised};
+use node_setup::text;
+use table::{Cause, Fault, Row, cell, normalised};
 use tally::region::{Level, RegionCode, StationCode};
 
 use crate::mapping::JOINT;
@@ -180,7 +181,7 @@ impl Places {
             }
         };
         let code = number(row)?.and_then(|number| StationCode::parse(&format!("{village}{number:0>3}")));
-        Ok(code.filter(|_| village.len() == 10).ok_or_else(|| row.fault(0, cause!(
+        Ok(code.filter(|_| village.len() == 10).ok_or_else(|| row.fault(0, text!(both:
             "di desa {key:?} bukan TPS; tulis kode desa itu di [villages], dan nomor sampai 999",
             "of village {key:?} is no station; give that village's code under [villages], and a number up to 999"
         ))))
@@ -192,14 +193,14 @@ impl Places {
         let equal: Vec<_> = similar.iter().filter(|(names, _)| *names == spelling).collect();
         match (similar, equal.as_slice()) {
             ([(_, code)], _) | (_, [(_, code)]) => Ok(*code),
-            ([], _) => Err(cause!(
+            ([], _) => Err(text!(both:
                 "bukan desa terdaftar di kontes ini; perbaiki namanya, atau tulis kode {key:?} di [villages]",
                 "is no registered village of this contest; correct the names, or give the code of {key:?} under [villages]"
             )),
             _ => {
                 let codes = similar.iter().take(LISTED_MAX).map(|(_, code)| code.to_string());
                 let codes = codes.collect::<Vec<_>>().join(", ");
-                Err(cause!(
+                Err(text!(both:
                     "adalah nama beberapa desa ({codes}); tambahkan kolom wilayah di atasnya ke village, atau tulis kode {key:?} di [villages]",
                     "is the name of several villages ({codes}); add the column of the level above to village, or give the code of {key:?} under [villages]"
                 ))

@@ -5,7 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use table::{Fault, Row, cause};
+use node_setup::text;
+use table::{Fault, Row};
 use tally::region::StationCode;
 
 use super::layout::KeyColumns;
@@ -59,7 +60,7 @@ impl Strays {
         let Some(line) = stray.or_else(|| Some(part()?.0)) else { return Ok(()) };
         Err(first.fault(
             0,
-            cause!(
+            text!(both:
                 "tidak punya baris untuk setiap kotak, dan baris {line} yang TPS-nya tidak dikenal mungkin miliknya; perbaiki atau hapus baris itu",
                 "lacks the row of a box, and line {line}, whose station is unknown, may be that row; correct or remove that line"
             ),

@@ -4,7 +4,8 @@
 //! show that it counts something else.
 
 use api_contract::dto::form::COUNT_MAX;
-use table::{ColumnKey as _, Fault, Header, Row, cause, cell, normalised};
+use node_setup::text;
+use table::{ColumnKey as _, Fault, Header, Row, cell, normalised};
 
 use super::layout::Layout;
 use super::numbering;
@@ -122,12 +123,12 @@ impl UnreadColumns {
         let fault = |suspect: &Suspect| {
             let number = suspect.position.saturating_add(1);
             let cause = if is_left_out {
-                cause!(
+                text!(both:
                     "tampaknya berisi suara, tetapi tidak ada di --columns, jadi tidak dibaca",
                     "seems to hold votes, but --columns leaves it out, so it is not read"
                 )
             } else {
-                cause!(
+                text!(both:
                     "(kolom ke-{number}) mungkin berisi suara, tetapi bukan pilihan di kontes ini; periksa --contest, hapus kolom ini, atau sebutkan kolom yang dibaca dengan --columns",
                     "(number {number}) may hold votes, but is no option of this contest; check --contest, remove the column, or name the columns to read with --columns"
                 )

@@ -4,7 +4,8 @@ use api_contract::dto::contests::Contest;
 use api_loading::profile_columns;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
-use table::{Column, Fault, Header, Shape, cause, cell, normalised};
+use node_setup::text;
+use table::{Column, Fault, Header, Shape, cell, normalised};
 use tally::command::NAME_BYTES_MAX;
 use tally::election::Kind;
 use tally::region::Level;
@@ -63,13 +64,13 @@ pub fn read_ballot(file: &TableFile, area: &Area, profiles: &mut Profiles) -> Re
             name = [name, row.name("wakil", bytes_max)?].join(PAIR_SEPARATOR);
         }
         if let Some(other) = pairs.insert((None, order), name.into()) {
-            let cause = cause!("sudah dipakai oleh {other:?}", "is already the number of {other:?}");
+            let cause = text!(both: "sudah dipakai oleh {other:?}", "is already the number of {other:?}");
             return Err(row.fault("nomor_urut", cause));
         }
         profiles.add(row, &constituency.id, order)
     })?;
     if pairs.len() < 2 {
-        return Err(file.failure(&Fault::of_file(cause!(
+        return Err(file.failure(&Fault::of_file(text!(both:
             "perlu sedikitnya dua baris; untuk calon tunggal, tambahkan baris \"Kolom Kosong\" dengan nomornya",
             "needs at least two rows; for a single pair, add the row \"Kolom Kosong\" with its number"
         ))));
@@ -90,7 +91,7 @@ fn check_number_column(header: &Header) -> Result<(), Fault> {
             || ["no", "nomor"].contains(&first) && ["paslon", "pasangan_calon", "calon"].contains(&rest)
     };
     header.unused().find(is_number).map_or(Ok(()), |name| {
-        let cause = cause!(
+        let cause = text!(both:
             "mungkin berisi nomor urut; beri judul nomor_urut pada kolom yang benar",
             "may hold the ballot numbers; name the right column nomor_urut"
         );

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 use api_loading::register::Register;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
-use table::{Column, Fault, Row, Shape, cause, cell};
+use node_setup::text;
+use table::{Column, Fault, Row, Shape, cell};
 use tally::command::NAME_BYTES_MAX;
 use tally::region::{Level, RegionCode, StationCode};
 
@@ -71,7 +72,7 @@ impl StationList {
                 if let Some(line) = lines.insert(code, row.line()) {
                     return Err(row.fault(
                         0,
-                        cause!(
+                        text!(both:
                             "sudah ada di baris {line} untuk desa yang sama; tulis satu baris per TPS",
                             "is in line {line} already, for the same village; write one row for each station"
                         ),
@@ -82,7 +83,7 @@ impl StationList {
             },
         )?;
         if list.voters.is_empty() {
-            return Err(file.failure(&Fault::of_file(cause!("tidak berisi TPS", "has no station"))));
+            return Err(file.failure(&Fault::of_file(text!(both: "tidak berisi TPS", "has no station"))));
         }
         Ok(list)
     }
@@ -124,7 +125,7 @@ impl StationList {
                 (None, None) => {
                     return Err(Fault::of_line(
                         row.line(),
-                        cause!(
+                        text!(both:
                             "wilayah {region} tidak ada di daftar bawaan; perbaiki kodenya, atau tulis namanya di kolom kecamatan dan desa_kelurahan",
                             "the shipped list has no region {region}; correct the code, or name it in the columns kecamatan and desa_kelurahan"
                         ),
@@ -150,7 +151,7 @@ fn own_name(
         (Some(listed), _) => Ok(listed.clone()),
         (None, Some(other)) if listed.is_some() => Err(row.fault(
             column,
-            cause!(
+            text!(both:
                 "berkode {other}, bukan {region}; perbaiki nama atau kodenya",
                 "has the code {other}, not {region}; correct the name or the code"
             ),
@@ -202,7 +203,7 @@ fn station(row: &Row, area: &Area) -> Result<StationCode, Fault> {
     let wrong = || {
         row.fault(
             0,
-            cause!(
+            text!(both:
                 "harus nomor TPS dari 1 sampai {STATION_NUMBER_MAX}, atau kode TPS dengan 13 angka",
                 "must be a station's number from 1 to {STATION_NUMBER_MAX}, or its code of 13 digits"
             ),
@@ -220,7 +221,7 @@ fn inside(row: &Row, column: &str, area: &Area, village: RegionCode) -> Result<R
     }
     Err(row.fault(
         column,
-        cause!(
+        text!(both:
             "di luar {name} ({code}); perbaiki kodenya, atau --region",
             "lies outside {name} ({code}); correct the code, or --region"
         ),
@@ -230,13 +231,13 @@ fn inside(row: &Row, column: &str, area: &Area, village: RegionCode) -> Result<R
 fn village(row: &Row, area: &Area) -> Result<RegionCode, Fault> {
     if !cell::is_unknown(row.cell("kode_desa")) {
         let code = RegionCode::parse(&row.code("kode_desa")?).filter(|code| code.level() == Level::Village);
-        let cause = cause!("harus kode desa dengan 10 angka", "must be a village's code of 10 digits");
+        let cause = text!(both: "harus kode desa dengan 10 angka", "must be a village's code of 10 digits");
         return inside(row, "kode_desa", area, code.ok_or_else(|| row.fault("kode_desa", cause))?);
     }
     if row.cell("desa_kelurahan").is_empty() {
         return Err(Fault::of_line(
             row.line(),
-            cause!(
+            text!(both:
                 "desa TPS ini tidak disebut; isi kolom desa_kelurahan atau kode_desa di setiap baris, tanpa sel gabungan",
                 "names no village; fill in the column desa_kelurahan or kode_desa in every row, without merged cells"
             ),
@@ -249,7 +250,7 @@ fn village(row: &Row, area: &Area) -> Result<RegionCode, Fault> {
             let choices = area.choices(level, &found);
             return Err(row.fault(
                 column,
-                cause!(
+                text!(both:
                     "tidak ada di daftar bawaan; perbaiki namanya, atau tulis kode desanya di kolom kode_desa. Yang ada: {choices}",
                     "is not in the shipped list; correct the name, or write the village's code in a column kode_desa. The list has: {choices}"
                 ),
@@ -263,7 +264,7 @@ fn village(row: &Row, area: &Area) -> Result<RegionCode, Fault> {
     let codes = found.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     Err(row.fault(
         "desa_kelurahan",
-        cause!(
+        text!(both:
             "adalah nama beberapa desa ({codes}); isi kolom kecamatan dan kabupaten_kota, atau kode_desa",
             "is the name of several villages ({codes}); fill in the columns kecamatan and kabupaten_kota, or kode_desa"
         ),
@@ -275,7 +276,7 @@ fn voters(row: &Row) -> Result<u32, Fault> {
     let parts = row.count("laki_laki", VOTERS_MAX)?.zip(row.count("perempuan", VOTERS_MAX)?);
     let sum = parts.map(|(men, women)| men + women).filter(|sum| *sum > 0);
     if cell::is_unknown(row.cell("dpt")) {
-        let cause = cause!(
+        let cause = text!(both:
             "jumlah pemilih belum ada; isi kolom dpt, atau kolom laki_laki dan perempuan",
             "the number of voters is missing; fill in the column dpt, or the columns laki_laki and perempuan"
         );
@@ -285,7 +286,7 @@ fn voters(row: &Row) -> Result<u32, Fault> {
     match sum.filter(|sum| *sum != total) {
         Some(sum) => Err(row.fault(
             "dpt",
-            cause!(
+            text!(both:
                 "bukan jumlah laki-laki dan perempuan, yaitu {sum}; perbaiki salah satunya",
                 "is not the sum of men and women, which is {sum}; correct one of them"
             ),

@@ -20,7 +20,7 @@ use node_client::client::{CallError, Client};
 use node_client::translations;
 use node_setup::failure::Failure;
 use node_setup::text;
-use table::{Fault, Row, cause};
+use table::{Fault, Row};
 use tally::contest::Contest;
 use tally::digest::form_digest;
 use tally::ids::hex;
@@ -134,7 +134,7 @@ impl Submission {
         self.refused("not-found", vec!["R01".to_owned()], |row| {
             row.fault(
                 0,
-                cause!(
+                text!(both:
                     "bukan TPS kontes ini; perbaiki kodenya, atau muat dengan `rakit import stations`",
                     "is no station of this contest; correct the code, or load it with `rakit import stations`"
                 ),
@@ -342,12 +342,12 @@ impl Sender<'_> {
         let words = words.join(" ");
         let cause =
             if problem.is_some_and(|problem| problem.code == "confirmation-required") && !self.plan.confirm {
-                cause!(
+                text!(both:
                     "ditolak: {words} Perbaiki, atau pakai --confirm jika di kertas memang begitu",
                     "is refused: {words} Correct it, or use --confirm if the paper says so"
                 )
             } else {
-                cause!("ditolak: {words}", "is refused: {words}")
+                text!(both: "ditolak: {words}", "is refused: {words}")
             };
         let place =
             places.into_iter().flatten().next().map(|place| place.rsplit("/form").next().unwrap_or(place));

@@ -9,7 +9,8 @@ use api_contract::dto::form::Form;
 use api_contract::dto::stations::{HistoryEntry, TallyPage};
 use api_loading::Change;
 use node_setup::failure::Failure;
-use table::{Cause, cause};
+use node_setup::text;
+use table::Cause;
 use tally::station::CountKind;
 
 use super::super::plan::RepeatedCount;
@@ -49,19 +50,19 @@ fn protection(
     has_same_votes: bool,
 ) -> Option<Cause> {
     if !has_same_votes && is_annulled(page, submission, repeated) {
-        return Some(cause!(
+        return Some(text!(both:
             "berasal dari sebelum pemungutan atau penghitungan ulang yang tersimpan; hapus baris ini",
             "is from before a repeated vote or count that is stored; remove this row"
         ));
     }
     if submission.irregular_kind().is_none() {
-        return Some(cause!(
+        return Some(text!(both:
             "tidak bertanda, jadi mungkin dari sebelum pemungutan atau penghitungan ulang yang tersimpan; hapus baris ini, atau tandai di kolom psu dan pakai --repeated-count",
             "has no mark, so it may be from before a repeated vote or count that is stored; remove this row, or mark it in the column psu and use --repeated-count"
         ));
     }
     repeated.is_none().then(|| {
-        cause!(
+        text!(both:
             "berbeda dari pemungutan atau penghitungan ulang yang tersimpan; hapus baris ini jika lebih lama, atau pakai --corrections dengan --repeated-count correction (salah ketik) atau new (diulang lagi)",
             "differs from the repeated vote or count that is stored; remove this row if it is older, or use --corrections with --repeated-count correction (a typing error) or new (repeated once more)"
         )
@@ -120,7 +121,7 @@ impl Sender<'_> {
         let listed: Vec<String> =
             listed.map(|change| format!("{} {} -> {}", change.column, change.stored, change.new)).collect();
         let (listed, revision) = (listed.join(", "), page.revision);
-        Ok(Step::Done(submission.stale(cause!(
+        Ok(Step::Done(submission.stale(text!(both:
             "berbeda dari revisi {revision} yang tersimpan ({listed}); kirim sebagai koreksi dengan --corrections",
             "differs from the stored revision {revision} ({listed}); send it as a correction with --corrections"
         ))))

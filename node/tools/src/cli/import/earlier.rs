@@ -18,7 +18,7 @@ use node_import::writer::{Pass, Writer};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
-use table::{Fault, cause};
+use table::Fault;
 use tally::contest::{Contest, same_name};
 use tally::earlier::REGIONS_MAX;
 use tally::ids::ContestId;
@@ -110,7 +110,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     } else {
         let outside = lines.iter().find(|(region, _)| !contest.held_in(**region));
         if let Some((region, line)) = first_unknown(&client, &lines).await?.or(outside) {
-            return Err(file.failure(&Fault::of_line(*line, cause!(
+            return Err(file.failure(&Fault::of_line(*line, text!(both:
                 "kolom kode_wilayah: {region} bukan wilayah pemilihan ini; pakai kodenya yang sekarang, atau hapus barisnya",
                 "column kode_wilayah: {region} is no region of this contest; use its current code, or remove its rows"
             ))));

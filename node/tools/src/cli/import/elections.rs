@@ -21,7 +21,7 @@ use node_import::{candidates, constituencies, contests_file, membership};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
-use table::{Fault, cause};
+use table::Fault;
 use tally::region::Level;
 use tally::seats::WHOLE_BASIS_POINTS;
 
@@ -112,7 +112,7 @@ pub(super) async fn candidates(arguments: &CandidatesArguments, output: &Output)
     let mut spool = Spool::new(encode_contest)?;
     for (code, entry) in &entries {
         let list = lists.get(code).ok_or_else(|| {
-            file.failure(&Fault::of_line(entry.line, cause!(
+            file.failure(&Fault::of_line(entry.line, text!(both:
             "dapil {code} tidak punya calon; lengkapi daftar calon, atau hapus dapil ini",
             "constituency {code} has no candidate; complete the candidate list, or remove the constituency"
         )))
@@ -215,7 +215,7 @@ pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result
             let id = &entry.id;
             return Err(file.failure(&Fault::of_line(
                 entry.line,
-                cause!(
+                text!(both:
                     "dapil {id} belum ada atau sudah ditutup; muat dengan `rakit import candidates`, atau hapus baris ini",
                     "there is no constituency {id}, or it is retired; load it with `rakit import candidates`, or remove this row"
                 ),
@@ -235,7 +235,7 @@ pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result
         }
     }
     if plans.is_empty() {
-        return Err(file.failure(&Fault::of_file(cause!(
+        return Err(file.failure(&Fault::of_file(text!(both:
             "isi kolom kursi untuk dapil DPR atau DPRD",
             "fill in the column kursi for constituencies of the DPR or a DPRD"
         ))));
