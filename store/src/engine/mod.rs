@@ -6,8 +6,6 @@
 #[cfg(test)]
 mod contract;
 pub mod disk;
-#[cfg(feature = "rocks")]
-pub mod files;
 pub mod memory;
 pub mod memory_disk;
 mod memory_engine;
@@ -15,6 +13,8 @@ pub mod memory_faults;
 mod memory_file;
 #[cfg(feature = "rocks")]
 pub mod rocks;
+#[cfg(feature = "rocks")]
+pub mod rocks_disk;
 #[cfg(feature = "rocks")]
 mod rocks_options;
 #[cfg(feature = "rocks")]

@@ -1,26 +1,21 @@
-//! The `RocksDB` engine. Only this file, `rocks_read` and `rocks_options` use the library.
+//! The `RocksDB` engine. Only this file and the `rocks_*` modules use the library.
 
 use std::any::Any;
 use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, LazyLock, Weak};
+use std::sync::{Arc, LazyLock, OnceLock, Weak};
 
 use bytes::Bytes;
-use rocksdb::checkpoint::Checkpoint;
 use rocksdb::{
-    DB, ErrorKind, IngestExternalFileOptions, Options, ReadOptions, SstFileWriter, WaitForCompactOptions,
-    WriteBatch, WriteOptions,
+    Cache, DB, ErrorKind, IngestExternalFileOptions, Options, ReadOptions, SstFileWriter,
+    WaitForCompactOptions, WriteBatch, WriteOptions,
 };
 
-use crate::engine::disk::{DataFile, Space};
-use crate::engine::files::{FileLock, Files, found};
-use crate::engine::rocks_options::{self, Shared};
+use crate::engine::rocks_options;
 pub use crate::engine::rocks_read::RocksSnapshot;
 use crate::engine::rocks_read::{Damage, bounds, failed, walk};
-use crate::engine::{
-    Batch, Change, Direction, Disk, Engine, EngineError, OpenMode, Reader, SortedRow, Visit,
-};
+use crate::engine::{Batch, Change, Direction, Engine, EngineError, Reader, SortedRow, Visit};
 
 /// Name of the table file being written for [`Engine::ingest`], in the database's directory. RocksDB ignores a file
 /// with this name.
@@ -34,9 +29,9 @@ const COMPACTION_ROUNDS_MAX: u32 = 6_000;
 /// An [`Engine`] on `RocksDB`. Clones share the database.
 #[derive(Clone)]
 pub struct RocksEngine {
-    database: Arc<DB>,
-    options: Arc<Options>,
-    damage: Damage,
+    pub(super) database: Arc<DB>,
+    pub(super) options: Arc<Options>,
+    pub(super) damage: Damage,
 }
 
 impl RocksEngine {
@@ -155,129 +150,25 @@ impl Engine for RocksEngine {
 /// A directory of databases. The databases share one cache.
 #[derive(Clone)]
 pub struct RocksDisk {
-    files: Files,
-    shared: Arc<Shared>,
-    damage: Damage,
+    pub(super) root: PathBuf,
+    pub(super) failed_flush: Arc<OnceLock<String>>,
+    pub(super) cache: Cache,
+    pub(super) damage: Damage,
 }
 
 impl RocksDisk {
     /// Creates a disk rooted at `root`. Does not access the file system yet.
     pub fn new(root: &Path) -> Self {
-        Self { files: Files::new(root), shared: Arc::new(Shared::new()), damage: Damage::default() }
-    }
-
-    fn path(&self, path: &str) -> PathBuf {
-        self.files.path(path)
+        let cache = rocks_options::cache();
+        Self { root: root.to_owned(), failed_flush: Arc::default(), cache, damage: Damage::default() }
     }
 }
 
-impl Disk for RocksDisk {
-    type Engine = RocksEngine;
-    type Lock = FileLock;
-
-    fn root(&self) -> &Path {
-        self.files.root()
-    }
-
-    fn lock(&self) -> io::Result<Option<FileLock>> {
-        self.files.lock()
-    }
-
-    fn list(&self, directory: &str) -> io::Result<Vec<String>> {
-        self.files.list(directory)
-    }
-
-    fn exists(&self, path: &str) -> io::Result<bool> {
-        self.files.exists(path)
-    }
-
-    fn read(&self, path: &str) -> io::Result<Option<Bytes>> {
-        self.files.read(path)
-    }
-
-    fn size(&self, path: &str) -> io::Result<u64> {
-        self.files.size(path)
-    }
-
-    fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes> {
-        self.files.read_at(path, offset, length)
-    }
-
-    fn make_directory(&self, path: &str) -> io::Result<()> {
-        self.files.make_directory(path)
-    }
-
-    fn write_whole(&self, path: &str, bytes: &[u8]) -> io::Result<()> {
-        self.files.write_whole(path, bytes)
-    }
-
-    fn write_at(&self, path: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        self.files.write_at(path, offset, bytes)
-    }
-
-    fn sync_file(&self, path: &str) -> io::Result<()> {
-        self.files.sync_file(path)
-    }
-
-    fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        self.files.rename(from, to)
-    }
-
-    fn duplicate(&self, from: &str, to: &str) -> io::Result<()> {
-        self.files.duplicate(from, to)
-    }
-
-    fn space(&self) -> io::Result<Space> {
-        self.files.space()
-    }
-
-    fn reserve(&self, path: &str, bytes: u64) -> io::Result<()> {
-        self.files.reserve(path, bytes)
-    }
-
-    fn refer(&self, path: &str, other: &Self, other_path: &str) -> io::Result<()> {
-        self.files.refer(path, &other.files, other_path)
-    }
-
-    fn remove_tree(&self, path: &str) -> io::Result<()> {
-        self.files.remove_tree(path)
-    }
-
-    fn open_file(&self, path: &str) -> io::Result<Box<dyn DataFile>> {
-        Ok(Box::new(self.files.open_file(path)?))
-    }
-
-    fn evict(&self, path: &str) -> io::Result<()> {
-        self.files.evict(path)
-    }
-
-    fn damage(&self) -> Option<String> {
-        self.damage.first()
-    }
-
-    fn failed_flush(&self) -> Option<String> {
-        self.files.failed_flush()
-    }
-
-    fn open(&self, path: &str, mode: OpenMode) -> Result<RocksEngine, EngineError> {
-        let options = rocks_options::database(&self.shared, mode == OpenMode::Create);
-        let opened = match mode {
-            OpenMode::ReadOnly => DB::open_for_read_only(&options, self.path(path), false),
-            OpenMode::Create | OpenMode::Open => DB::open(&options, self.path(path)),
-        };
-        let database = Arc::new(opened.map_err(failed("open"))?);
-        // A read-only database is not the node's live state, so its read errors must not stop the node.
-        let damage = if mode == OpenMode::ReadOnly { Damage::default() } else { self.damage.clone() };
-        Ok(RocksEngine { database, options: Arc::new(options), damage })
-    }
-
-    fn checkpoint(&self, engine: &RocksEngine, path: &str) -> Result<(), EngineError> {
-        let checkpoint = Checkpoint::new(&engine.database).map_err(failed("checkpoint"))?;
-        checkpoint.create_checkpoint(self.path(path)).map_err(failed("checkpoint")).inspect_err(|error| {
-            // The library has no error kind for a failed flush, so detect it from the error message.
-            if ["While fsync", "While fdatasync"].iter().any(|call| error.message.contains(call)) {
-                self.files.note_failed_flush(&self.path(path), error);
-            }
-        })
+/// Maps "not found" to `Ok(None)`.
+pub(super) fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Ok(value) => Ok(Some(value)),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error),
     }
 }

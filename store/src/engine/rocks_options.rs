@@ -14,20 +14,13 @@ pub(super) const RUNS_MAX: u8 = 40;
 /// Size limit of the diagnostic `LOG` file of `RocksDB`, in bytes. Two such files are kept.
 const INFO_LOG_BYTES: usize = 1024 * 1024;
 
-#[derive(Clone)]
-pub(super) struct Shared {
-    cache: Cache,
+pub(super) fn cache() -> Cache {
+    Cache::new_lru_cache(CACHE_BYTES)
 }
 
-impl Shared {
-    pub(super) fn new() -> Self {
-        Self { cache: Cache::new_lru_cache(CACHE_BYTES) }
-    }
-}
-
-fn table(shared: &Shared) -> BlockBasedOptions {
+fn table(cache: &Cache) -> BlockBasedOptions {
     let mut table = BlockBasedOptions::default();
-    table.set_block_cache(&shared.cache);
+    table.set_block_cache(cache);
     // Pin the table format to version 5. Every release that supports feature level 1 can read this format and the
     // filters configured below.
     table.set_format_version(5);
@@ -49,7 +42,7 @@ fn table(shared: &Shared) -> BlockBasedOptions {
     table
 }
 
-pub(super) fn database(shared: &Shared, create: bool) -> Options {
+pub(super) fn database(cache: &Cache, create: bool) -> Options {
     let mut options = Options::default();
     options.create_if_missing(create);
     options.set_error_if_exists(create);
@@ -67,7 +60,7 @@ pub(super) fn database(shared: &Shared, create: bool) -> Options {
     // Only a database `log/` of an earlier release has a write-ahead log. The default mode, `PointInTime`, would silently
     // drop acknowledged entries after a damaged one. This one accepts only a torn tail, which `SYNCED` then checks.
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
-    options.set_block_based_table_factory(&table(shared));
+    options.set_block_based_table_factory(&table(cache));
     // A restore writes without a write-ahead log, so its flush must be atomic.
     options.set_atomic_flush(true);
     // Do not flush on shutdown. Otherwise an interrupted restore would leave some of its writes on disk.

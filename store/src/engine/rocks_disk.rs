@@ -1,4 +1,4 @@
-//! Files of a data directory, written so that a crash leaves either the old or the new content.
+//! The files and databases of a data directory, written so that a crash leaves either the old or the new content.
 //!
 //! Invariant: a file's name is durable only after its parent directory is synced. Every function that promises
 //! durability syncs the parent directory.
@@ -7,22 +7,21 @@ use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use rocksdb::DB;
+use rocksdb::checkpoint::Checkpoint;
 use rustix::fs::{Advice, FallocateFlags, FlockOperation, fadvise, fallocate, flock, statvfs};
 
 use crate::engine::disk::{DataFile, Space};
+use crate::engine::rocks::{RocksDisk, RocksEngine, found};
+use crate::engine::rocks_read::{Damage, failed};
+use crate::engine::{Disk, EngineError, OpenMode, rocks_options};
 
 const LOCK_FILE: &str = "LOCK";
 /// Suffix of database files that never change once written, so that a hard link can replace a copy.
 const SHARED_SUFFIX: &str = "sst";
-
-#[derive(Clone, Debug)]
-pub(super) struct Files {
-    root: PathBuf,
-    failed_flush: Arc<OnceLock<String>>,
-}
 
 /// Held while this process owns the directory. The kernel releases it when the process ends.
 #[derive(Debug)]
@@ -35,15 +34,6 @@ impl Drop for FileLock {
         // Closing the file is not enough. If another thread is starting a child process, the child has a copy of the
         // descriptor until it calls `exec`, and that copy would keep the lock.
         drop(self.file.unlock());
-    }
-}
-
-/// Maps "not found" to `Ok(None)`.
-pub(super) fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
-    match result {
-        Ok(value) => Ok(Some(value)),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(error),
     }
 }
 
@@ -61,56 +51,38 @@ impl DataFile for File {
     }
 }
 
-impl Files {
-    pub(super) fn new(root: &Path) -> Self {
-        Self { root: root.to_owned(), failed_flush: Arc::default() }
-    }
-
-    pub(super) fn failed_flush(&self) -> Option<String> {
-        self.failed_flush.get().cloned()
-    }
-
+impl RocksDisk {
     /// Flushes an open file or directory, and records the first failure.
     fn sync(&self, file: &File, path: &Path) -> io::Result<()> {
         file.sync_all().inspect_err(|error| self.note_failed_flush(path, error))
     }
 
-    pub(super) fn note_failed_flush(&self, path: &Path, error: &dyn std::fmt::Display) {
+    fn note_failed_flush(&self, path: &Path, error: &dyn std::fmt::Display) {
         self.failed_flush.get_or_init(|| format!("flushing {} failed: {error}", path.display()));
-    }
-
-    pub(super) fn evict(&self, path: &str) -> io::Result<()> {
-        let target = self.path(path);
-        let Some(file) = found(File::open(&target))? else { return Ok(()) };
-        self.sync(&file, &target)?;
-        if file.metadata()?.is_file() {
-            return Ok(fadvise(&file, 0, None, Advice::DontNeed)?);
-        }
-        for name in self.list(path)? {
-            if target.join(&name).is_file() {
-                self.evict(&Path::new(path).join(name).to_string_lossy())?;
-            }
-        }
-        Ok(())
     }
 
     fn sync_directory(&self, directory: &Path) -> io::Result<()> {
         self.sync(&File::open(directory)?, directory)
     }
 
-    pub(super) fn root(&self) -> &Path {
-        &self.root
-    }
-
-    pub(super) fn path(&self, path: &str) -> PathBuf {
+    fn path(&self, path: &str) -> PathBuf {
         if path.is_empty() { self.root.clone() } else { self.root.join(path) }
     }
 
     fn sync_parent(&self, path: &str) -> io::Result<()> {
         self.sync_directory(self.path(path).parent().unwrap_or(&self.root))
     }
+}
 
-    pub(super) fn lock(&self) -> io::Result<Option<FileLock>> {
+impl Disk for RocksDisk {
+    type Engine = RocksEngine;
+    type Lock = FileLock;
+
+    fn root(&self) -> &Path {
+        &self.root
+    }
+
+    fn lock(&self) -> io::Result<Option<FileLock>> {
         fs::create_dir_all(&self.root)?;
         let path = self.root.join(LOCK_FILE);
         let file = OpenOptions::new().create(true).truncate(false).write(true).open(path)?;
@@ -121,7 +93,7 @@ impl Files {
         }
     }
 
-    pub(super) fn list(&self, directory: &str) -> io::Result<Vec<String>> {
+    fn list(&self, directory: &str) -> io::Result<Vec<String>> {
         let Some(entries) = found(fs::read_dir(self.path(directory)))? else { return Ok(Vec::new()) };
         let mut names = Vec::new();
         for entry in entries {
@@ -132,19 +104,19 @@ impl Files {
         Ok(names)
     }
 
-    pub(super) fn exists(&self, path: &str) -> io::Result<bool> {
+    fn exists(&self, path: &str) -> io::Result<bool> {
         self.path(path).try_exists()
     }
 
-    pub(super) fn read(&self, path: &str) -> io::Result<Option<Bytes>> {
+    fn read(&self, path: &str) -> io::Result<Option<Bytes>> {
         Ok(found(fs::read(self.path(path)))?.map(Bytes::from))
     }
 
-    pub(super) fn size(&self, path: &str) -> io::Result<u64> {
+    fn size(&self, path: &str) -> io::Result<u64> {
         Ok(fs::metadata(self.path(path))?.len())
     }
 
-    pub(super) fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes> {
+    fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes> {
         let file = File::open(self.path(path))?;
         let rest = file.metadata()?.len().saturating_sub(offset);
         let mut bytes = vec![0; length.min(usize::try_from(rest).unwrap_or(usize::MAX))];
@@ -152,13 +124,13 @@ impl Files {
         Ok(Bytes::from(bytes))
     }
 
-    pub(super) fn make_directory(&self, path: &str) -> io::Result<()> {
+    fn make_directory(&self, path: &str) -> io::Result<()> {
         fs::create_dir_all(self.path(path))?;
         self.sync_directory(&self.path(path))?;
         self.sync_parent(path)
     }
 
-    pub(super) fn write_whole(&self, path: &str, bytes: &[u8]) -> io::Result<()> {
+    fn write_whole(&self, path: &str, bytes: &[u8]) -> io::Result<()> {
         let temporary = format!("{path}.new");
         let file = File::create(self.path(&temporary))?;
         file.write_all_at(bytes, 0)?;
@@ -166,27 +138,28 @@ impl Files {
         self.rename(&temporary, path)
     }
 
-    pub(super) fn write_at(&self, path: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
+    fn write_at(&self, path: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
         let file = OpenOptions::new().create(true).truncate(false).write(true).open(self.path(path))?;
         file.write_all_at(bytes, offset)
     }
 
-    pub(super) fn open_file(&self, path: &str) -> io::Result<File> {
-        OpenOptions::new().write(true).open(self.path(path))
+    fn open_file(&self, path: &str) -> io::Result<Box<dyn DataFile>> {
+        Ok(Box::new(OpenOptions::new().write(true).open(self.path(path))?))
     }
 
-    pub(super) fn sync_file(&self, path: &str) -> io::Result<()> {
-        self.sync(&self.open_file(path)?, &self.path(path))?;
+    fn sync_file(&self, path: &str) -> io::Result<()> {
+        let target = self.path(path);
+        self.sync(&OpenOptions::new().write(true).open(&target)?, &target)?;
         self.sync_parent(path)
     }
 
-    pub(super) fn rename(&self, from: &str, to: &str) -> io::Result<()> {
+    fn rename(&self, from: &str, to: &str) -> io::Result<()> {
         fs::rename(self.path(from), self.path(to))?;
         self.sync_parent(from)?;
         self.sync_parent(to)
     }
 
-    pub(super) fn duplicate(&self, from: &str, to: &str) -> io::Result<()> {
+    fn duplicate(&self, from: &str, to: &str) -> io::Result<()> {
         let target = self.path(to);
         fs::create_dir_all(&target)?;
         for name in self.list(from)? {
@@ -203,7 +176,7 @@ impl Files {
         self.sync_parent(to)
     }
 
-    pub(super) fn space(&self) -> io::Result<Space> {
+    fn space(&self) -> io::Result<Space> {
         let found = statvfs(&self.root)?;
         Ok(Space {
             free_bytes: found.f_bavail.saturating_mul(found.f_frsize),
@@ -211,7 +184,7 @@ impl Files {
         })
     }
 
-    pub(super) fn reserve(&self, path: &str, bytes: u64) -> io::Result<()> {
+    fn reserve(&self, path: &str, bytes: u64) -> io::Result<()> {
         let target = self.path(path);
         if target.try_exists()? {
             return Ok(());
@@ -226,7 +199,7 @@ impl Files {
         self.sync_parent(path)
     }
 
-    pub(super) fn refer(&self, path: &str, other: &Self, other_path: &str) -> io::Result<()> {
+    fn refer(&self, path: &str, other: &Self, other_path: &str) -> io::Result<()> {
         let name = self.path(path);
         if let Some(above) = name.parent() {
             fs::create_dir_all(above)?;
@@ -234,7 +207,7 @@ impl Files {
         std::os::unix::fs::symlink(other.path(other_path).canonicalize()?, name)
     }
 
-    pub(super) fn remove_tree(&self, path: &str) -> io::Result<()> {
+    fn remove_tree(&self, path: &str) -> io::Result<()> {
         let target = self.path(path);
         match found(fs::symlink_metadata(&target))? {
             None => return Ok(()),
@@ -242,6 +215,51 @@ impl Files {
             Some(_) => fs::remove_file(&target)?,
         }
         self.sync_parent(path)
+    }
+
+    fn evict(&self, path: &str) -> io::Result<()> {
+        let target = self.path(path);
+        let Some(file) = found(File::open(&target))? else { return Ok(()) };
+        self.sync(&file, &target)?;
+        if file.metadata()?.is_file() {
+            return Ok(fadvise(&file, 0, None, Advice::DontNeed)?);
+        }
+        for name in self.list(path)? {
+            if target.join(&name).is_file() {
+                self.evict(&Path::new(path).join(name).to_string_lossy())?;
+            }
+        }
+        Ok(())
+    }
+
+    fn damage(&self) -> Option<String> {
+        self.damage.first()
+    }
+
+    fn failed_flush(&self) -> Option<String> {
+        self.failed_flush.get().cloned()
+    }
+
+    fn open(&self, path: &str, mode: OpenMode) -> Result<RocksEngine, EngineError> {
+        let options = rocks_options::database(&self.cache, mode == OpenMode::Create);
+        let opened = match mode {
+            OpenMode::ReadOnly => DB::open_for_read_only(&options, self.path(path), false),
+            OpenMode::Create | OpenMode::Open => DB::open(&options, self.path(path)),
+        };
+        let database = Arc::new(opened.map_err(failed("open"))?);
+        // A read-only database is not the node's live state, so its read errors must not stop the node.
+        let damage = if mode == OpenMode::ReadOnly { Damage::default() } else { self.damage.clone() };
+        Ok(RocksEngine { database, options: Arc::new(options), damage })
+    }
+
+    fn checkpoint(&self, engine: &RocksEngine, path: &str) -> Result<(), EngineError> {
+        let checkpoint = Checkpoint::new(&engine.database).map_err(failed("checkpoint"))?;
+        checkpoint.create_checkpoint(self.path(path)).map_err(failed("checkpoint")).inspect_err(|error| {
+            // The library has no error kind for a failed flush, so detect it from the error message.
+            if ["While fsync", "While fdatasync"].iter().any(|call| error.message.contains(call)) {
+                self.note_failed_flush(&self.path(path), error);
+            }
+        })
     }
 }
 
@@ -252,25 +270,25 @@ mod tests {
     #[test]
     fn fsync_failure_is_recorded_unless_the_file_is_missing() {
         let directory = tempfile::tempdir().unwrap();
-        let files = Files::new(directory.path());
-        files.write_whole("photo", b"bytes").unwrap();
-        files.sync_file("missing").unwrap_err();
-        assert_eq!(files.failed_flush(), None);
+        let disk = RocksDisk::new(directory.path());
+        disk.write_whole("photo", b"bytes").unwrap();
+        disk.sync_file("missing").unwrap_err();
+        assert_eq!(disk.failed_flush(), None);
         // Provoke an fsync failure: Linux refuses to flush `/dev/null`.
-        std::os::unix::fs::symlink("/dev/null", files.path("device")).unwrap();
-        files.clone().sync_file("device").unwrap_err();
-        files.sync_file("photo").unwrap();
-        assert!(files.failed_flush().unwrap().contains("device failed"));
+        std::os::unix::fs::symlink("/dev/null", disk.path("device")).unwrap();
+        disk.clone().sync_file("device").unwrap_err();
+        disk.sync_file("photo").unwrap();
+        assert!(disk.failed_flush().unwrap().contains("device failed"));
     }
 
     #[test]
     fn dropped_lock_is_free_while_a_copy_of_its_descriptor_is_open() {
         let directory = tempfile::tempdir().unwrap();
-        let files = Files::new(directory.path());
-        let lock = files.lock().unwrap().unwrap();
+        let disk = RocksDisk::new(directory.path());
+        let lock = disk.lock().unwrap().unwrap();
         let _copy = lock.file.try_clone().unwrap();
-        assert!(files.lock().unwrap().is_none());
+        assert!(disk.lock().unwrap().is_none());
         drop(lock);
-        assert!(files.lock().unwrap().is_some());
+        assert!(disk.lock().unwrap().is_some());
     }
 }
