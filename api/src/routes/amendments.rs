@@ -4,18 +4,16 @@ use std::collections::BTreeMap;
 
 use api_contract::dto::amendments;
 use api_contract::error::{Code, Problem};
-use axum::Extension;
-use axum::extract::{Path, Request, State};
+use axum::extract::{Path, State};
 use axum::response::Response;
 use tally::amendment::{Amendment, Subject};
 use tally::command::Command;
 use tally::region::{RegionCode, StationCode};
 
-use super::master::{Commands, Part, allowed, define, read_request};
+use super::master::{Commands, DefineRequest, Part, define};
 use super::params::Params;
 use super::reading::{contest_named, station_by_code};
 use super::{HandlerState, ViewStamp, page};
-use crate::auth::Caller;
 
 /// Maximum number of moves of one station in a request.
 const MOVES_MAX: u32 = 10;
@@ -38,14 +36,8 @@ fn check_moves(amendments: &[(Amendment, String)]) -> Result<(), Problem> {
     Ok(())
 }
 
-pub(super) async fn amend(
-    State(state): State<HandlerState>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-) -> Result<Response, Problem> {
-    let (parts, key, value) = read_request(request).await?;
-    let amendments = amendments::AmendmentsBody::parse(&value)?;
-    allowed(&caller)?;
+pub(super) async fn amend(request: DefineRequest) -> Result<Response, Problem> {
+    let amendments = amendments::AmendmentsBody::parse(&request.body)?;
     check_moves(&amendments)?;
     let part = |(offset, (amendment, reason))| Part {
         command: Command::Amend { amendment, reason },
@@ -53,7 +45,7 @@ pub(super) async fn amend(
         offset,
     };
     let commands = Commands::of(amendments.into_iter().enumerate().map(part).collect());
-    define(&state, caller.principal(), &parts, key, &value, commands).await
+    define(request, commands).await
 }
 
 pub(super) async fn of_contest(

@@ -29,11 +29,11 @@ const WAIT_MAX: Duration = Duration::from_secs(4);
 /// The operations that have no effect besides their commands.
 fn router(state: HandlerState) -> Router {
     let handlers = [
-        (OfficerCall::DefineRegions, post(master::regions_by_account)),
-        (OfficerCall::DefineContests, post(master::contests_by_account)),
-        (OfficerCall::DefineAccounts, post(master::accounts_by_account)),
-        (OfficerCall::DefineSeats, post(master::seats_by_account)),
-        (OfficerCall::DefineEarlierResults, post(master::earlier_by_account)),
+        (OfficerCall::DefineRegions, post(master::regions)),
+        (OfficerCall::DefineContests, post(master::contests)),
+        (OfficerCall::DefineAccounts, post(master::accounts)),
+        (OfficerCall::DefineSeats, post(master::seats)),
+        (OfficerCall::DefineEarlierResults, post(master::earlier)),
         (OfficerCall::AmendMasterData, post(amendments::amend)),
         (OfficerCall::SubmitBatch, post(batches::submit)),
         (OfficerCall::ReleaseTally, post(steps::release)),

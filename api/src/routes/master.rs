@@ -11,8 +11,8 @@ use api_contract::dto::outcome::unexpected;
 use api_contract::dto::{contests, seats::SeatsBody};
 use api_contract::error::{Code, FieldError, Problem};
 use api_contract::limits::BULK_BYTES_MAX;
-use axum::Extension;
-use axum::extract::{Request, State};
+use api_contract::routes::Listener;
+use axum::extract::{FromRequest, Request};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::Response;
@@ -56,39 +56,42 @@ impl Commands {
     pub(super) const fn of(parts: Vec<Part>) -> Self {
         Self { parts, kept: BTreeSet::new() }
     }
+
+    pub(super) fn one(command: Command, list: &'static str) -> Self {
+        Self::of(vec![Part { command, list, offset: 0 }])
+    }
 }
 
-/// Checks the role of the account, if the request has one. Then reads the body and the idempotency key. Leaves the
-/// fingerprint to [`define`], because computing it copies the whole body.
-pub(super) async fn read_request(request: Request) -> Result<(Parts, RequestKey, Value), Problem> {
-    let (parts, body) = request.into_parts();
-    parts.extensions.get::<Caller>().map_or(Ok(()), allowed)?;
-    let value = precheck::body(&parts, body, BULK_BYTES_MAX).await?;
-    let key = precheck::key(&parts.headers)?;
-    Ok((parts, key, value))
+/// A request of a super admin or the operator to define master data.
+pub(super) struct DefineRequest {
+    pub(super) state: HandlerState,
+    pub(super) body: Value,
+    principal: Principal,
+    parts: Parts,
+    key: RequestKey,
 }
 
-pub(super) fn allowed(caller: &Caller) -> Result<(), Problem> {
-    if caller.account.role == Role::SuperAdmin { Ok(()) } else { Err(Problem::new(Code::Forbidden)) }
+impl FromRequest<HandlerState> for DefineRequest {
+    type Rejection = Problem;
+
+    /// Checks the caller's role. Then reads the body and the idempotency key. Leaves the fingerprint to [`define`],
+    /// because computing it copies the whole body.
+    async fn from_request(request: Request, state: &HandlerState) -> Result<Self, Problem> {
+        let (parts, body) = request.into_parts();
+        let principal = match parts.extensions.get::<Caller>() {
+            Some(caller) if caller.account.role == Role::SuperAdmin => caller.principal(),
+            None if state.listener == Listener::Ops => Principal::Operator,
+            Some(_) | None => return Err(Problem::new(Code::Forbidden)),
+        };
+        let body = precheck::body(&parts, body, BULK_BYTES_MAX).await?;
+        let key = precheck::key(&parts.headers)?;
+        Ok(Self { state: state.clone(), body, principal, parts, key })
+    }
 }
 
-pub(super) async fn regions_by_account(
-    State(state): State<HandlerState>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-) -> Result<Response, Problem> {
-    let (parts, key, value) = read_request(request).await?;
-    let commands = Commands::of(region_parts(master::RegionsBody::parse(&value)?));
-    define(&state, caller.principal(), &parts, key, &value, commands).await
-}
-
-pub(super) async fn regions_by_operator(
-    State(state): State<HandlerState>,
-    request: Request,
-) -> Result<Response, Problem> {
-    let (parts, key, value) = read_request(request).await?;
-    let commands = Commands::of(region_parts(master::RegionsBody::parse(&value)?));
-    define(&state, Principal::Operator, &parts, key, &value, commands).await
+pub(super) async fn regions(request: DefineRequest) -> Result<Response, Problem> {
+    let parts = region_parts(master::RegionsBody::parse(&request.body)?);
+    define(request, Commands::of(parts)).await
 }
 
 /// Parses the contests in a request body and normalises their names. Earlier releases stored names without normalising
@@ -107,67 +110,25 @@ fn definitions(state: &HandlerState, value: &Value) -> Result<Vec<Contest>, Prob
     Ok(definitions)
 }
 
-pub(super) async fn contests_by_account(
-    State(state): State<HandlerState>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-) -> Result<Response, Problem> {
-    let (parts, key, value) = read_request(request).await?;
-    let commands = Commands::of(contest_parts(definitions(&state, &value)?)?);
-    define(&state, caller.principal(), &parts, key, &value, commands).await
+pub(super) async fn contests(request: DefineRequest) -> Result<Response, Problem> {
+    let parts = contest_parts(definitions(&request.state, &request.body)?)?;
+    define(request, Commands::of(parts)).await
 }
 
-pub(super) async fn contests_by_operator(
-    State(state): State<HandlerState>,
-    request: Request,
-) -> Result<Response, Problem> {
-    let (parts, key, value) = read_request(request).await?;
-    let commands = Commands::of(contest_parts(definitions(&state, &value)?)?);
-    define(&state, Principal::Operator, &parts, key, &value, commands).await
+pub(super) async fn seats(request: DefineRequest) -> Result<Response, Problem> {
+    let seats = SeatsBody::parse(&request.body, request.state.linearizable().await?.catalog())?;
+    define(request, Commands::one(Command::DefineSeats(seats), "seats")).await
 }
 
-pub(super) async fn seats_by_account(
-    State(state): State<HandlerState>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-) -> Result<Response, Problem> {
-    let (parts, key, value) = read_request(request).await?;
-    let command = Command::DefineSeats(SeatsBody::parse(&value, state.linearizable().await?.catalog())?);
-    let commands = Commands::of(vec![Part { command, list: "seats", offset: 0 }]);
-    define(&state, caller.principal(), &parts, key, &value, commands).await
+pub(super) async fn earlier(request: DefineRequest) -> Result<Response, Problem> {
+    let command = api_reads::earlier::parse(&*request.state.linearizable().await?, &request.body)?;
+    define(request, Commands::one(command, "regions")).await
 }
 
-pub(super) async fn earlier_by_account(
-    State(state): State<HandlerState>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-) -> Result<Response, Problem> {
-    let (parts, key, value) = read_request(request).await?;
-    let command = api_reads::earlier::parse(&*state.linearizable().await?, &value)?;
-    let commands = Commands::of(vec![Part { command, list: "regions", offset: 0 }]);
-    define(&state, caller.principal(), &parts, key, &value, commands).await
-}
-
-pub(super) async fn accounts_by_account(
-    State(state): State<HandlerState>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-) -> Result<Response, Problem> {
-    let (parts, key, value) = read_request(request).await?;
-    let requests = master::AccountsBody::parse(&value)?;
-    let Credentials { accounts, kept } = credentials(&state, requests).await?;
-    let commands = Commands { parts: account_parts(accounts), kept };
-    define(&state, caller.principal(), &parts, key, &value, commands).await
-}
-
-pub(super) async fn accounts_by_operator(
-    State(state): State<HandlerState>,
-    request: Request,
-) -> Result<Response, Problem> {
-    let (parts, key, value) = read_request(request).await?;
-    let Credentials { accounts, kept } = credentials(&state, master::AccountsBody::parse(&value)?).await?;
-    let commands = Commands { parts: account_parts(accounts), kept };
-    define(&state, Principal::Operator, &parts, key, &value, commands).await
+pub(super) async fn accounts(request: DefineRequest) -> Result<Response, Problem> {
+    let requests = master::AccountsBody::parse(&request.body)?;
+    let Credentials { accounts, kept } = credentials(&request.state, requests).await?;
+    define(request, Commands { parts: account_parts(accounts), kept }).await
 }
 
 /// Splits a list into chunks that each fit a command.
@@ -255,15 +216,9 @@ fn stored_answers(state: &HandlerState, principal: Principal, items: &[Item]) ->
     earlier.iter().map_while(stored).collect()
 }
 
-pub(super) async fn define(
-    state: &HandlerState,
-    principal: Principal,
-    parts: &Parts,
-    key: RequestKey,
-    value: &Value,
-    commands: Commands,
-) -> Result<Response, Problem> {
-    let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, value);
+pub(super) async fn define(request: DefineRequest, commands: Commands) -> Result<Response, Problem> {
+    let DefineRequest { state, body, principal, parts, key } = request;
+    let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &body);
     let mut places = Vec::with_capacity(commands.parts.len());
     let mut items = Vec::with_capacity(commands.parts.len());
     for (position, part) in commands.parts.into_iter().enumerate() {
@@ -274,7 +229,7 @@ pub(super) async fn define(
     let kept = commands.kept.into_iter().collect();
     let mut defined = Defined { kept, ..Defined::default() };
     let mut replay = true;
-    let stored = stored_answers(state, principal, &items);
+    let stored = stored_answers(&state, principal, &items);
     let submitted = state.submit(principal, items.split_off(stored.len())).await;
     for (outcome, (list, offset)) in stored.into_iter().map(Ok).chain(submitted).zip(places) {
         let answer = outcome?;

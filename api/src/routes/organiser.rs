@@ -5,8 +5,7 @@
 use api_contract::dto::organiser::{OrganiserBody, OrganiserPage, ProfileRequest, ProfilesBody};
 use api_contract::error::Problem;
 use api_desk::intake::{self, Thumbnail};
-use axum::Extension;
-use axum::extract::{Request, State};
+use axum::extract::State;
 use axum::response::Response;
 use tally::command::Command;
 use tally::contest::Contest;
@@ -16,47 +15,33 @@ use tally::organiser::{
     profile_problem,
 };
 
-use super::master::{Commands, Part, define, read_request};
+use super::master::{Commands, DefineRequest, define};
 use super::params::Params;
 use super::{HandlerState, ViewStamp, page};
-use crate::auth::Caller;
 
 pub(super) async fn show(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
     let view = state.view(params.read_options()?).await?;
     page(ViewStamp::of(&*view), &OrganiserPage::of(&*view.organiser()?))
 }
 
-pub(super) async fn set(
-    State(state): State<HandlerState>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-) -> Result<Response, Problem> {
-    let (parts, key, value) = read_request(request).await?;
-    let (mut change, upload) = OrganiserBody::parse(&value)?;
+pub(super) async fn set(request: DefineRequest) -> Result<Response, Problem> {
+    let (mut change, upload) = OrganiserBody::parse(&request.body)?;
     if let Some(upload) = upload {
         change.logo =
-            LogoChange::Set(image(&state, upload, Thumbnail::Logo, IMAGE_BYTES_MAX, "/logo").await?);
+            LogoChange::Set(image(&request.state, upload, Thumbnail::Logo, IMAGE_BYTES_MAX, "/logo").await?);
     }
-    let part = Part { command: Command::DefineOrganiser(change), list: "organiser", offset: 0 };
-    define(&state, caller.principal(), &parts, key, &value, Commands::of(vec![part])).await
+    define(request, Commands::one(Command::DefineOrganiser(change), "organiser")).await
 }
 
-pub(super) async fn set_profiles(
-    State(state): State<HandlerState>,
-    Extension(caller): Extension<Caller>,
-    request: Request,
-) -> Result<Response, Problem> {
-    let (parts, key, value) = read_request(request).await?;
-    let (id, entries) = ProfilesBody::parse(&value)?;
-    let contest = state.linearizable().await?.contest(&id)?;
+pub(super) async fn set_profiles(request: DefineRequest) -> Result<Response, Problem> {
+    let (id, entries) = ProfilesBody::parse(&request.body)?;
+    let contest = request.state.linearizable().await?.contest(&id)?;
     let contest = contest.ok_or_else(|| Problem::invalid_field("/contest", texts::contest_not_loaded()))?;
-    let profiles = profiles(&state, &contest, entries).await?;
+    let profiles = profiles(&request.state, &contest, entries).await?;
     if let Some(problem) = profile_problem(&contest, &profiles) {
         return Err(refusal(problem));
     }
-    let part =
-        Part { command: Command::DefineProfiles { contest: id, profiles }, list: "profiles", offset: 0 };
-    define(&state, caller.principal(), &parts, key, &value, Commands::of(vec![part])).await
+    define(request, Commands::one(Command::DefineProfiles { contest: id, profiles }, "profiles")).await
 }
 
 async fn profiles(
