@@ -1,20 +1,9 @@
 //! Tests of verdict parsing against an in-memory `clamd`.
 
-use api_reads::ports::AttachmentError;
 use bytes::Bytes;
 use tokio::io::DuplexStream;
 
 use super::*;
-
-struct Memory(Bytes);
-
-impl Content for Memory {
-    fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
-        let first = usize::try_from(offset).unwrap().min(self.0.len());
-        let part = self.0.slice(first..(first + length).min(self.0.len()));
-        Box::pin(async move { Ok(part) })
-    }
-}
 
 /// Acts as `clamd` for one session with the given replies. Returns the bytes it received.
 async fn serve(mut stream: DuplexStream, version: &str, verdict: &str) -> Vec<u8> {
@@ -41,7 +30,7 @@ async fn serve(mut stream: DuplexStream, version: &str, verdict: &str) -> Vec<u8
 
 async fn session(version: &str, verdict: &str) -> Result<Finding, ScannerError> {
     let (ours, theirs) = tokio::io::duplex(1_024);
-    let content = Memory(Bytes::from(vec![7; 200_000]));
+    let content = Bytes::from(vec![7; 200_000]);
     let (asked, received) = tokio::join!(run_session(ours, &content, true), serve(theirs, version, verdict));
     assert_eq!(received, vec![7; 200_000]);
     asked
@@ -77,7 +66,7 @@ async fn malformed_or_error_reply_fails_the_scan() {
 #[tokio::test]
 async fn disconnect_during_upload_fails_the_scan() {
     let (ours, mut theirs) = tokio::io::duplex(1_024);
-    let content = Memory(Bytes::from(vec![7; 200_000]));
+    let content = Bytes::from(vec![7; 200_000]);
     let ending = async {
         let mut commands = [0; 20];
         theirs.read_exact(&mut commands).await.unwrap();
@@ -96,7 +85,7 @@ async fn silent_or_missing_scanner_fails_the_scan() {
     let path = folder.path().join("clamd.sock");
     let silent = tokio::net::UnixListener::bind(&path).unwrap();
     let set = |address: String| Clamd::new(&settings::Scanner { address, ..settings::Scanner::default() });
-    let content = Memory(Bytes::from_static(b"x"));
+    let content = Bytes::from_static(b"x");
     for address in [String::new(), format!("unix:{}", path.display()), "unix:/nowhere/at/all".to_owned()] {
         let scanner = set(address.clone());
         assert!(scanner.scan(&content).await.is_err() && scanner.failure().is_some(), "{address}");
@@ -136,7 +125,7 @@ async fn scan_succeeds_when_version_command_is_refused() {
             stream.write_all(reply).await.unwrap();
         }
     });
-    let content = Memory(Bytes::from_static(b"x"));
+    let content = Bytes::from_static(b"x");
     let finding = clamd.scan(&content).await;
     assert_eq!(finding, Ok(Finding { engine: "ClamAV".to_owned(), found: Some("Test".to_owned()) }));
     serving.await.unwrap();

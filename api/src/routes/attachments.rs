@@ -13,7 +13,7 @@ use api_contract::error::{Code, Problem};
 use api_contract::media::extension;
 use api_desk::intake::{self, UploadHeaders};
 use api_http::address::ClientAddress;
-use api_reads::ports::{AttachmentError, AttachmentInfo, Content};
+use api_reads::ports::{AttachmentError, AttachmentInfo, OpenAttachment};
 use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::http::header::{
@@ -104,15 +104,13 @@ pub(super) async fn download(
         let headers = [(LOCATION, url.as_str()), (CACHE_CONTROL, "private, max-age=3600")];
         return Ok((StatusCode::FOUND, headers).into_response());
     }
-    let reader = match state.ports().attachments.open(id).await {
+    let OpenAttachment { info, content } = match state.ports().attachments.open(id).await {
         Err(AttachmentError::Unknown) if wants_picture => return Ok(lost_picture()),
         opened => opened?,
     };
-    let info = reader.info();
     if info.scan.as_ref().is_some_and(|scan| !scan.clean) {
         return Err(withdrawn());
     }
-    let content: Box<dyn Content> = reader;
     let mut response = Response::new(downloads::body(Arc::from(content), place));
     headers(response.headers_mut(), &info);
     response.extensions_mut().insert(pinned);

@@ -8,13 +8,12 @@ use std::time::Duration;
 
 use api_contract::dto::readiness::{Coverage, Readiness};
 use api_contract::error::{Code, Problem};
-use api_reads::ports::{AttachmentError, Content, ReadError};
+use api_reads::ports::ReadError;
 use axum::Extension;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use bytes::Bytes;
-use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use tally::account::{Role, Scope};
 use tally::region::RegionCode;
@@ -102,17 +101,6 @@ impl CoverageCache {
     }
 }
 
-/// A harmless file for the trial scan.
-struct TrialFile;
-
-impl Content for TrialFile {
-    fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
-        let rest =
-            usize::try_from(offset).ok().and_then(|offset| b"rakit ready".get(offset..)).unwrap_or_default();
-        Box::pin(async move { Ok(Bytes::from_static(&rest[..rest.len().min(length)])) })
-    }
-}
-
 /// The facts describe the whole cluster, so only a national super admin reads them.
 pub(super) async fn by_account(
     state: State<HandlerState>,
@@ -151,7 +139,8 @@ pub(super) async fn by_operator(State(state): State<HandlerState>) -> Result<Res
 async fn trial_scan(state: &HandlerState) -> Option<Result<(), String>> {
     let ports = state.ports();
     ports.operations.status().signals.filter(|signals| signals.takes_photos && !signals.scanner_missing)?;
-    Some(match timeout(WAIT_MAX, ports.scanner.trial(&TrialFile)).await {
+    let harmless = Bytes::from_static(b"rakit ready");
+    Some(match timeout(WAIT_MAX, ports.scanner.trial(&harmless)).await {
         Ok(verdict) => verdict.map(drop).map_err(|error| error.0),
         Err(_) => Err(format!("no verdict within {} s", WAIT_MAX.as_secs())),
     })

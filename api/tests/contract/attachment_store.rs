@@ -8,7 +8,7 @@ use api_contract::dto::attachments::LostAttachments;
 use api_contract::dto::storage::{StorageStatus, TakeOver};
 use api_contract::media::MediaType;
 use api_reads::ports::{
-    AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, Attachments, Content, Finding,
+    AttachmentError, AttachmentInfo, AttachmentScan, Attachments, Content, Finding, OpenAttachment,
     OperationError, Scanner, ScannerError, Scratch, ScratchFile,
 };
 use bytes::Bytes;
@@ -60,20 +60,6 @@ fn put(
 fn part(bytes: &[u8], offset: u64, length: usize) -> Bytes {
     let first = usize::try_from(offset).unwrap().min(bytes.len());
     Bytes::copy_from_slice(&bytes[first..first + length.min(bytes.len() - first)])
-}
-
-struct Reader(AttachmentInfo, Bytes);
-
-impl Content for Reader {
-    fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
-        async move { Ok(part(&self.1, offset, length)) }.boxed()
-    }
-}
-
-impl AttachmentReader for Reader {
-    fn info(&self) -> AttachmentInfo {
-        self.0.clone()
-    }
 }
 
 struct Upload(Vec<u8>, Arc<AtomicUsize>);
@@ -157,12 +143,11 @@ impl Attachments for MemoryAttachments {
         self.check_bucket()
     }
 
-    fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<Box<dyn AttachmentReader>, AttachmentError>> {
+    fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<OpenAttachment, AttachmentError>> {
         let found = self.stored.lock().unwrap().get(&id).cloned();
         async move {
             let (info, bytes) = found.ok_or(AttachmentError::Unknown)?;
-            let reader: Box<dyn AttachmentReader> = Box::new(Reader(info, bytes));
-            Ok(reader)
+            Ok(OpenAttachment { info, content: Box::new(bytes) })
         }
         .boxed()
     }

@@ -6,7 +6,7 @@ use api_contract::dto::attachments::{LostAttachment, LostAttachments};
 use api_contract::dto::storage::{StorageStatus, TakeOver};
 use api_contract::media::MediaType;
 use api_reads::ports::{
-    AttachmentError, AttachmentInfo, AttachmentReader, AttachmentScan, Attachments, Content, OperationError,
+    AttachmentError, AttachmentInfo, AttachmentScan, Attachments, Content, OpenAttachment, OperationError,
 };
 use bucket::{Attachment, BucketError, Folder};
 use bytes::Bytes;
@@ -43,30 +43,7 @@ const REFUSAL_TIME: Duration = Duration::from_secs(5);
 /// Attachments from the bucket that exceed this size are buffered in a temporary file instead of memory.
 const IN_MEMORY_BYTES_MAX: usize = 256 * 1024;
 
-struct Reader(AttachmentInfo, Box<dyn Content>);
-
-struct InMemory(Bytes);
-
 struct InFile(AttachmentFileReader<RocksDisk>);
-
-impl AttachmentReader for Reader {
-    fn info(&self) -> AttachmentInfo {
-        self.0.clone()
-    }
-}
-
-impl Content for Reader {
-    fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
-        self.1.read(offset, length)
-    }
-}
-
-impl Content for InMemory {
-    fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
-        let rest = self.0.slice(usize::try_from(offset).unwrap_or(usize::MAX).min(self.0.len())..);
-        Box::pin(async move { Ok(rest.slice(..length.min(rest.len()))) })
-    }
-}
 
 impl Content for InFile {
     fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
@@ -121,7 +98,11 @@ impl AttachmentStore {
         Ok(info(record.id, record.size, &record.about))
     }
 
-    async fn open_on_nodes(&self, id: AttachmentId, storage: Storage) -> Result<Reader, AttachmentError> {
+    async fn open_on_nodes(
+        &self,
+        id: AttachmentId,
+        storage: Storage,
+    ) -> Result<OpenAttachment, AttachmentError> {
         let file = self.cluster.open_attachment(id, FETCH_DEADLINE).await.map_err(from_nodes)?;
         if storage.writes_to_bucket() {
             // Read the whole file now, because the move to the bucket may delete the file before the client has
@@ -129,7 +110,8 @@ impl AttachmentStore {
             let _permit = self.download_permit().await?;
             return self.reader(self.on_disk(move |_| read_whole(&file)).await.map_err(from_bucket)?).await;
         }
-        Ok(Reader(info(id, file.record().size, &file.record().about), Box::new(InFile(file))))
+        let info = info(id, file.record().size, &file.record().about);
+        Ok(OpenAttachment { info, content: Box::new(InFile(file)) })
     }
 
     async fn download_permit(&self) -> Result<SemaphorePermit<'_>, AttachmentError> {
@@ -141,22 +123,25 @@ impl AttachmentStore {
         &self,
         choice: &StorageChoice,
         id: AttachmentId,
-    ) -> Result<Reader, AttachmentError> {
+    ) -> Result<OpenAttachment, AttachmentError> {
         let _permit = self.download_permit().await?;
         self.reader(self.find(choice, id).await.map_err(from_bucket)?.ok_or(AttachmentError::Unknown)?).await
     }
 
-    async fn reader(&self, Attachment { id, bytes, about }: Attachment) -> Result<Reader, AttachmentError> {
+    async fn reader(
+        &self,
+        Attachment { id, bytes, about }: Attachment,
+    ) -> Result<OpenAttachment, AttachmentError> {
         let info = info(id, units::to_u64(bytes.len()), &about);
         if bytes.len() <= IN_MEMORY_BYTES_MAX {
-            return Ok(Reader(info, Box::new(InMemory(bytes))));
+            return Ok(OpenAttachment { info, content: Box::new(bytes) });
         }
         if self.cluster.disk_pressure() != DiskLevel::Plenty {
             return Err(AttachmentError::Bucket("too little disk space for a temporary file".to_owned()));
         }
         let mut file = self.scratch.begin().await?;
         file.write(bytes).await?;
-        Ok(Reader(info, file))
+        Ok(OpenAttachment { info, content: file })
     }
 
     /// An attachment's size and metadata from the bucket; `None` if it is missing, or the bucket fails or is slow.
@@ -256,7 +241,7 @@ impl Attachments for AttachmentStore {
         })
     }
 
-    fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<Box<dyn AttachmentReader>, AttachmentError>> {
+    fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<OpenAttachment, AttachmentError>> {
         Box::pin(async move {
             let mut opened = Err(AttachmentError::Unknown);
             let is_here = async || self.on_disk(move |files| files.contains(id)).await == Ok(true);
@@ -269,8 +254,7 @@ impl Attachments for AttachmentStore {
             if opened.is_err() && choice.storage != Storage::Nodes {
                 opened = self.open_anywhere(&choice, id).await;
             }
-            let reader: Box<dyn AttachmentReader> = Box::new(opened?);
-            Ok(reader)
+            opened
         })
     }
 

@@ -138,15 +138,15 @@ pub async fn reduce(
         Err(AttachmentError::Unknown) => return Ok(None),
         opened => opened?,
     };
-    let AttachmentInfo { size, media_type, scan, .. } = file.info();
+    let AttachmentInfo { size, media_type, scan, .. } = file.info;
     if media_type == MediaType::Pdf || scan.is_none_or(|scan| !scan.clean) {
         return Ok(None);
     }
     let measured =
-        check_whole_file(intake, file.as_ref(), size, 0, move |bytes| measure(Some(media_type), &bytes));
+        check_whole_file(intake, &*file.content, size, 0, move |bytes| measure(Some(media_type), &bytes));
     let memory = measured.await?.0.map_err(|fault| fault.problem())?;
     let reduced =
-        check_whole_file(intake, file.as_ref(), size, memory, move |bytes| kind.of(&bytes, bytes_max));
+        check_whole_file(intake, &*file.content, size, memory, move |bytes| kind.of(&bytes, bytes_max));
     reduced.await?.0.map(Some).map_err(|fault| Fault::Photo(fault).problem())
 }
 

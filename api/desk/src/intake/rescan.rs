@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use api_contract::dto::attachments::Rescanned;
 use api_contract::dto::text::time;
-use api_reads::ports::{AttachmentError, AttachmentInfo, AttachmentReader, Finding, Ports};
+use api_reads::ports::{AttachmentError, AttachmentInfo, Finding, OpenAttachment, Ports};
 use parking_lot::Mutex;
 use tally::ids::{AttachmentId, hex};
 
@@ -71,9 +71,9 @@ impl Rescan {
             after = Some(*last);
             for id in page {
                 match ports.attachments.open(id).await {
-                    Ok(reader) => {
+                    Ok(attachment) => {
                         in_a_row = 0;
-                        self.scan_one(ports, reader.as_ref()).await?;
+                        self.scan_one(ports, attachment).await?;
                     }
                     // Such an attachment is not served, and may have been deleted after it was listed.
                     Err(AttachmentError::Unknown | AttachmentError::Damaged) if is_unused(ports, id) => {}
@@ -90,9 +90,9 @@ impl Rescan {
         }
     }
 
-    async fn scan_one(&self, ports: &Ports, reader: &dyn AttachmentReader) -> Result<(), String> {
-        let info = reader.info();
-        let finding = ports.scanner.scan(reader).await.map_err(|error| error.to_string())?;
+    async fn scan_one(&self, ports: &Ports, attachment: OpenAttachment) -> Result<(), String> {
+        let OpenAttachment { info, content } = attachment;
+        let finding = ports.scanner.scan(content.as_ref()).await.map_err(|error| error.to_string())?;
         if let Some(found) = &finding.found {
             let attachment = hex(&info.id.0);
             tracing::warn!(attachment, found, "a stored attachment is infected and will not be served");

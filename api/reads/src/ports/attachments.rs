@@ -65,9 +65,17 @@ pub trait Content: Send + Sync {
     fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>>;
 }
 
+impl Content for Bytes {
+    fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
+        let rest = self.slice(usize::try_from(offset).unwrap_or(usize::MAX).min(self.len())..);
+        Box::pin(async move { Ok(rest.slice(..length.min(rest.len()))) })
+    }
+}
+
 /// A complete attachment, verified against its hash when opened.
-pub trait AttachmentReader: Content {
-    fn info(&self) -> AttachmentInfo;
+pub struct OpenAttachment {
+    pub info: AttachmentInfo,
+    pub content: Box<dyn Content>,
 }
 
 /// A temporary file. It disappears when dropped or when the process ends.
@@ -120,7 +128,7 @@ pub trait Attachments: Send + Sync + 'static {
     fn cdn_url(&self, id: AttachmentId) -> BoxFuture<'_, Option<String>>;
     /// Opens an attachment, fetching it from another node if it is missing here. Does not check whether an accepted
     /// form refers to the attachment; the caller must check that with [`super::StateView`].
-    fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<Box<dyn AttachmentReader>, AttachmentError>>;
+    fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<OpenAttachment, AttachmentError>>;
     /// Returns the metadata of the given attachments, in order. Metadata that this node lacks is fetched from another
     /// node. An entry is `None` if it was not available in time.
     fn describe(
