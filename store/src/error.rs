@@ -21,11 +21,6 @@ pub enum StoreError {
         found: u32,
         known: u32,
     },
-    /// The active feature level is too old for this build.
-    #[error(
-        "{what} is of feature level {found}, this release knows levels from {known} on; nothing was changed: start the release that the rest of the cluster runs, raise the level there with `rakit level raise`, then come back"
-    )]
-    LevelOlder { what: String, found: u32, known: u32 },
     #[error(
         "there is no data in {dir}; create it with `rakit init` or `rakit join`, or correct the data directory in the settings"
     )]

@@ -156,14 +156,10 @@ pub(crate) fn check_level(
     found: u32,
     what: impl FnOnce() -> String,
 ) -> Result<(), StoreError> {
-    if levels.has(found) {
-        return Ok(());
+    if found > levels.newest {
+        return Err(StoreError::LevelNewer { what: what(), found, known: levels.newest });
     }
-    Err(if found > levels.newest {
-        StoreError::LevelNewer { what: what(), found, known: levels.newest }
-    } else {
-        StoreError::LevelOlder { what: what(), found, known: levels.oldest }
-    })
+    Ok(())
 }
 
 /// Opens the state. The caller has checked the database's identity. Refuses an unknown feature level.

@@ -77,23 +77,6 @@ fn open_fails_if_the_feature_level_is_too_new() {
 }
 
 #[test]
-fn open_fails_if_the_feature_level_is_too_old() {
-    let disk = MemoryDisk::new();
-    let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
-    machine.apply(entries(1, &founding())).unwrap();
-    machine.flush().unwrap();
-    drop((log, machine));
-    let levels = tally::Levels { oldest: LEVEL_NEXT, newest: LEVEL_NEXT };
-    let error = open_on(&disk, None, Options { levels, ..Options::default() }).map(drop).unwrap_err();
-    assert!(matches!(error, StoreError::LevelOlder { known: LEVEL_NEXT, .. }), "{error}");
-    assert!(error.to_string().contains("rakit level raise"));
-    // If the cluster is not founded yet, every release can open its data.
-    let empty = MemoryDisk::new();
-    drop(create_on(&empty, &IDENTITY, Options { levels, ..Options::default() }).unwrap());
-    drop(open_on(&empty, None, Options::default()).unwrap());
-}
-
-#[test]
 fn snapshot_is_refused_if_the_feature_level_is_too_new() {
     let (_disk, (_log, newest)) = raised();
     newest.build_snapshot().unwrap();
