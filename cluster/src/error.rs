@@ -48,8 +48,6 @@ pub enum ReadError {
     },
     #[error("no leader confirmed the read in time")]
     NoLeader,
-    #[error("storage: {0}")]
-    Storage(String),
     /// This node's state is quarantined. The text says why.
     #[error("this node's state is quarantined: {0}")]
     Quarantined(String),

@@ -39,8 +39,6 @@ pub struct MemberStatus {
     /// The index of an entry that the member acknowledged and then lost. Set only if this node detected the loss while
     /// it was the leader.
     pub lost_index: Option<u64>,
-    /// The member's clock minus this node's clock, in milliseconds, as of the member's last report.
-    pub clock_offset_ms: Option<i64>,
     pub site: Option<String>,
     /// The smoothed round trip from this node. `None` for this node, and until it is measured.
     pub round_trip: Option<std::time::Duration>,
@@ -52,8 +50,6 @@ pub struct Status {
     pub node: NodeId,
     pub term: u64,
     pub leader: Option<NodeId>,
-    /// `leader`, `candidate`, `follower`, `learner` or `stopped`.
-    pub state: &'static str,
     /// All members, ordered by id.
     pub members: Vec<MemberStatus>,
     pub last_index: u64,
@@ -63,8 +59,6 @@ pub struct Status {
     pub snapshot: Option<u64>,
     /// See [`Cluster::leader_age_ms`](crate::Cluster::leader_age_ms).
     pub leader_age_ms: i64,
-    /// See [`Cluster::is_recovered`](crate::Cluster::is_recovered).
-    pub recovered: bool,
     /// See [`Cluster::clock_deviation_ms`](crate::Cluster::clock_deviation_ms).
     pub clock_deviation_ms: Option<i64>,
     /// Items waiting for an answer at this node.

@@ -5,7 +5,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::ServerState;
 use store::Engine;
 use tally::ids::NodeId;
 
@@ -175,7 +174,6 @@ impl<E: Engine> Cluster<E> {
                 },
                 disk_pressure: disk.pressure_of(member.id),
                 lost_index: replication.fence.lost(&member),
-                clock_offset_ms: if own { Some(0) } else { report.map(|report| report.clock_offset_ms) },
                 site: sites.of(member.id).map(str::to_owned),
                 round_trip: node.peers().latency().round_trip(member.id),
                 member,
@@ -186,7 +184,6 @@ impl<E: Engine> Cluster<E> {
             node: myself,
             term: metrics.current_term,
             leader: metrics.current_leader.map(NodeId),
-            state: state_name(metrics.state),
             members: named_members(membership).into_iter().map(describe).collect(),
             last_index,
             committed: metrics.local_committed.map_or(0, |id| id.index),
@@ -194,20 +191,9 @@ impl<E: Engine> Cluster<E> {
             purged: metrics.purged.map_or(0, |id| id.index),
             snapshot: metrics.snapshot.map(|id| id.index),
             leader_age_ms: self.leader_age_ms(),
-            recovered: self.is_recovered(),
             clock_deviation_ms: self.clock_deviation_ms(),
             items_in_flight,
             bytes_in_flight,
         }
-    }
-}
-
-const fn state_name(state: ServerState) -> &'static str {
-    match state {
-        ServerState::Learner => "learner",
-        ServerState::Follower => "follower",
-        ServerState::Candidate => "candidate",
-        ServerState::Leader => "leader",
-        ServerState::Shutdown => "stopped",
     }
 }

@@ -163,7 +163,6 @@ impl Queries for Gateway {
                     ReadError::Stale
                 }
                 cluster::ReadError::NoLeader => ReadError::NoLeader,
-                cluster::ReadError::Storage(text) => ReadError::Store(text),
                 cluster::ReadError::Quarantined(_) => ReadError::Quarantined,
             })?;
             // The view is taken after the consistency check above, so it is at least as new as the state that was
