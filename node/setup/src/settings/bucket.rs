@@ -64,10 +64,6 @@ pub(super) fn origin(url: &str) -> Option<String> {
 }
 
 impl Bucket {
-    pub(super) fn is_default(&self) -> bool {
-        *self == Self::default()
-    }
-
     /// Scheme and host of the CDN, if there is one.
     pub fn cdn_origin(&self) -> Option<String> {
         origin(&self.cdn_url)
@@ -78,7 +74,7 @@ impl Bucket {
         let is_numeric = |host: &str| host.starts_with('[') || host.parse::<std::net::IpAddr>().is_ok();
         let host = self.endpoint.parse::<http::Uri>().ok().and_then(|uri| uri.host().map(is_numeric));
         let is_region = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
-        let (key, example) = if self.is_default() {
+        let (key, example) = if *self == Self::default() {
             return Ok(());
         } else if BucketUrl::parse(&self.url).is_none() {
             ("url", "s3://pemilu/2029")

@@ -29,14 +29,11 @@ pub struct Settings {
     pub attachments: Attachments,
     #[serde(default)]
     pub scanner: Scanner,
-    /// Omitted from the file if unset, because earlier releases refuse this section.
-    #[serde(default, skip_serializing_if = "Sms::is_unset")]
+    #[serde(default)]
     pub sms: Sms,
-    /// Omitted from the file if all values are defaults, because earlier releases refuse this section.
-    #[serde(default, skip_serializing_if = "Site::is_default")]
+    #[serde(default)]
     pub site: Site,
-    /// Omitted from the file if all values are defaults, because earlier releases refuse this section.
-    #[serde(default, skip_serializing_if = "Bucket::is_default")]
+    #[serde(default)]
     pub bucket: Bucket,
     #[serde(default)]
     pub telemetry: Telemetry,
@@ -114,9 +111,8 @@ pub struct Peer {
     pub address: SocketAddr,
     /// The `host:port` at which other nodes reach this listener.
     pub advertised: String,
-    /// Comma-separated `ID=host:port`: where this node reaches other nodes, instead of their stored addresses. Omitted
-    /// from the file if empty, because earlier releases refuse this key.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
+    /// Comma-separated `ID=host:port`: where this node reaches other nodes, instead of their stored addresses.
+    #[serde(default)]
     pub overrides: String,
 }
 
@@ -197,8 +193,7 @@ pub struct Limits {
     pub public_threads: usize,
     /// Longest time a planned stop waits for open requests, in milliseconds.
     pub drain_ms: u64,
-    /// Limit for failed sign-ins from one address in ten minutes. Newly written settings files omit this key and the
-    /// next two, so that earlier releases can read those files.
+    /// Limit for failed sign-ins from one address in ten minutes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sign_in_failures_per_address: Option<u32>,
     /// Limit for failed sign-ins to one account in ten minutes.
@@ -274,8 +269,7 @@ pub struct Attachments {
     pub pull_bytes_per_second: u64,
     /// Bytes per second for rereading and verifying attachments.
     pub scrub_bytes_per_second: u64,
-    /// The URL that the upload nodes share. If unset, the key is omitted from the file, because earlier releases refuse it.
-    #[serde(skip_serializing_if = "String::is_empty")]
+    /// The URL that the upload nodes share.
     pub upload_url: String,
 }
 
@@ -325,10 +319,6 @@ pub struct Sms {
 }
 
 impl Sms {
-    const fn is_unset(&self) -> bool {
-        self.numbers.is_empty()
-    }
-
     /// The gateways' phone numbers, without spaces and hyphens.
     pub fn numbers(&self) -> Vec<String> {
         let numbers = self.numbers.split([',', ';']).map(|number| number.replace([' ', '-'], ""));
@@ -342,12 +332,6 @@ impl Sms {
 pub struct Site {
     /// Whether the national map shows the leading option of each province.
     pub leader_map: bool,
-}
-
-impl Site {
-    const fn is_default(&self) -> bool {
-        self.leader_map
-    }
 }
 
 impl Default for Site {
@@ -366,8 +350,7 @@ pub struct Telemetry {
     /// URL of an OpenTelemetry collector that takes traces over HTTP, such as `http://127.0.0.1:4318`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub otlp_endpoint: Option<String>,
-    /// Percentage of traces to send (default: 100). All nodes sample the same traces. If unset, the key is omitted from
-    /// the file, because earlier releases refuse it.
+    /// Percentage of traces to send (default: 100). All nodes sample the same traces.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub otlp_percent: Option<u8>,
 }
