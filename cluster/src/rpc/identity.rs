@@ -9,23 +9,26 @@ use bytes::BytesMut;
 use http::{HeaderMap, HeaderValue};
 use tally::ids::{NodeId, unhex};
 
-use super::wire::{Reader, WireError, Writer};
+use super::wire::record::record;
+use super::wire::{Field as _, Reader, WireError, Writer};
 use crate::dial::PeerIdentity;
 
 pub(crate) const HEADER: &str = "rakit-peer";
 /// The response header in which a refusing node reports its epoch.
 pub(crate) const EPOCH_HEADER: &str = "rakit-epoch";
 
-/// The content of the identity header.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) struct Envelope {
-    pub(crate) cluster: [u8; 16],
-    pub(crate) epoch: u64,
-    pub(crate) from: NodeId,
-    pub(crate) from_incarnation: [u8; 16],
-    pub(crate) from_edge: bool,
-    pub(crate) to: NodeId,
-    pub(crate) to_incarnation: [u8; 16],
+record! {
+    /// The content of the identity header.
+    #[derive(Clone, Copy, Debug, Eq, PartialEq)]
+    struct Envelope {
+        cluster: [u8; 16],
+        epoch: u64,
+        from: NodeId,
+        from_incarnation: [u8; 16],
+        from_edge: bool,
+        to: NodeId,
+        to_incarnation: [u8; 16],
+    }
 }
 
 /// Why a request is refused before it is read.
@@ -145,13 +148,7 @@ impl Envelope {
     pub(crate) fn to_header(self) -> HeaderValue {
         let mut writer = Writer::new(BytesMut::with_capacity(80));
         writer.u8(1);
-        writer.fixed(&self.cluster);
-        writer.u64(self.epoch);
-        writer.u64(self.from.0);
-        writer.fixed(&self.from_incarnation);
-        writer.flag(self.from_edge);
-        writer.u64(self.to.0);
-        writer.fixed(&self.to_incarnation);
+        self.write(&mut writer);
         let digits = tally::ids::hex(&writer.into_bytes());
         // Hex digits are always a valid header value, so the empty fallback is never used. If it were, the peer would
         // refuse the request.
@@ -162,23 +159,15 @@ impl Envelope {
         const DIGITS_MAX: usize = 512;
         let digits = Some(value.as_bytes()).filter(|digits| digits.len() <= DIGITS_MAX);
         let bytes = digits.and_then(unhex).ok_or(IdentityError::Missing)?;
-        Self::read(Reader::new(bytes.into())).map_err(|_| IdentityError::Missing)
+        Self::decode(Reader::new(bytes.into())).map_err(|_| IdentityError::Missing)
     }
 
-    fn read(mut reader: Reader) -> Result<Self, WireError> {
+    fn decode(mut reader: Reader) -> Result<Self, WireError> {
         let format = reader.u8()?;
         if format != 1 {
             return Err(WireError::Format(format));
         }
-        let envelope = Self {
-            cluster: reader.fixed()?,
-            epoch: reader.u64()?,
-            from: NodeId(reader.u64()?),
-            from_incarnation: reader.fixed()?,
-            from_edge: reader.flag()?,
-            to: NodeId(reader.u64()?),
-            to_incarnation: reader.fixed()?,
-        };
+        let envelope = Self::read(&mut reader)?;
         reader.end()?;
         Ok(envelope)
     }

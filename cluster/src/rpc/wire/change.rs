@@ -111,11 +111,6 @@ pub(crate) fn decode_response(frame: Bytes) -> Result<Result<NodeId, OperateErro
 fn read_message(reader: &mut Reader) -> Result<Message, WireError> {
     let text = reader.text()?;
     let code = reader.text()?;
-    let mut values = BTreeMap::new();
-    for _ in 0..reader.length(2)? {
-        let name = reader.text()?;
-        let value = reader.text()?;
-        values.insert(name, value);
-    }
+    let values = BTreeMap::from_iter(Vec::<(String, String)>::read(reader)?);
     Ok(Message::from_code(&code, |name| values.get(name).cloned()).unwrap_or_else(|| texts::verbatim(text)))
 }

@@ -13,26 +13,13 @@ use crate::member::{Member, MemberRole};
 use crate::types::RaftMembership;
 
 const FORMAT: u8 = 1;
-/// Smallest encoded member: the id twice, role, incarnation and four empty strings.
-const MEMBER_BYTES_MIN: usize = 8 + 8 + 1 + 16 + 4 * 4;
 
 pub(crate) fn encode(membership: &RaftMembership) -> Bytes {
     let mut writer = Writer::new(BytesMut::with_capacity(512));
     writer.u8(FORMAT);
-    let configurations = membership.get_joint_config();
-    writer.length(configurations.len());
-    for configuration in configurations {
-        writer.length(configuration.len());
-        for id in configuration {
-            writer.u64(*id);
-        }
-    }
-    let members: Vec<_> = membership.nodes().collect();
-    writer.length(members.len());
-    for (id, member) in members {
-        writer.u64(*id);
-        member.write(&mut writer);
-    }
+    let configurations = membership.get_joint_config().iter().map(|voters| voters.iter().copied().collect());
+    configurations.collect::<Vec<Vec<u64>>>().write(&mut writer);
+    membership.nodes().map(|(id, member)| (*id, member.clone())).collect::<Vec<_>>().write(&mut writer);
     writer.into_bytes()
 }
 
@@ -42,19 +29,9 @@ pub(crate) fn decode(bytes: &Bytes) -> Result<RaftMembership, WireError> {
     if format != FORMAT {
         return Err(WireError::Format(format));
     }
-    let count = reader.length(4)?;
-    let mut configurations = Vec::with_capacity(count);
-    for _ in 0..count {
-        let voters = reader.length(8)?;
-        let voters: BTreeSet<u64> = (0..voters).map(|_| reader.u64()).collect::<Result<_, _>>()?;
-        configurations.push(voters);
-    }
-    let count = reader.length(MEMBER_BYTES_MIN)?;
-    let mut members = BTreeMap::new();
-    for _ in 0..count {
-        let id = reader.u64()?;
-        members.insert(id, Member::read(&mut reader)?);
-    }
+    let configurations = Vec::<Vec<u64>>::read(&mut reader)?;
+    let configurations: Vec<_> = configurations.into_iter().map(BTreeSet::from_iter).collect();
+    let members = BTreeMap::from_iter(Vec::<(u64, Member)>::read(&mut reader)?);
     reader.end()?;
     if configurations.is_empty() && members.is_empty() {
         return Ok(RaftMembership::default());

@@ -5,13 +5,13 @@
 pub(crate) mod append;
 pub(crate) mod attachments;
 pub(crate) mod change;
-mod fields;
+pub(super) mod fields;
 pub(crate) mod forward;
 mod frame;
 pub(crate) mod membership;
 pub(crate) mod points;
 pub(crate) mod query;
-mod record;
+pub(super) mod record;
 pub(crate) mod snapshot;
 pub(crate) mod vote;
 

@@ -45,7 +45,7 @@ macro_rules! record {
         }
     };
 }
-pub(super) use record;
+pub(crate) use record;
 
 /// Implements [`Field`] for each `type => method` pair. The implementation calls `method` on [`Writer`] to encode and
 /// on [`Reader`] to decode.
