@@ -79,19 +79,8 @@ impl<E: Engine> SnapshotReceiver<E> {
         self.refuse_while_split()?;
         let _running = self.admit(sender)?;
         let machine = self.node.machine().clone();
-        let settings = self.node.settings();
-        let cluster = settings.cluster;
-        let epoch = settings.epoch;
         let received = TypeConfig::spawn_blocking(move || {
             let manifest = Manifest::decode(&manifest).map_err(|error| error.to_string())?;
-            if manifest.meta.cluster != cluster || manifest.meta.epoch != epoch {
-                return Err("the snapshot is of another cluster or epoch".into());
-            }
-            let found = manifest.meta.level;
-            let newest = machine.levels().newest;
-            if found > newest {
-                return Err(format!("the snapshot is of level {found}, this release reads up to {newest}"));
-            }
             let receiving = machine.receive_snapshot(manifest).map_err(|error| error.to_string())?;
             let files = receiving.manifest().files.iter();
             let offsets: Result<Vec<u64>, StoreError> =
