@@ -114,18 +114,6 @@ impl Settings {
     }
 }
 
-impl std::fmt::Debug for Settings {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter
-            .debug_struct("Settings")
-            .field("node", &self.node)
-            .field("epoch", &self.epoch)
-            .field("edge", &self.edge)
-            .field("timers", &self.timers)
-            .finish_non_exhaustive()
-    }
-}
-
 /// Time limit for a proposal, including forwarding and retries, in milliseconds.
 pub const PROPOSE_DEADLINE_MS: u64 = 5_000;
 pub const MIN_INDEX_DEADLINE_MS: u64 = 5_000;

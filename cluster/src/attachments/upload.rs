@@ -105,9 +105,3 @@ impl<E: Engine> AttachmentUpload<E> {
         Ok((self.writer.take().ok_or_else(spent)?, self.buffer.split()))
     }
 }
-
-impl<E: Engine> std::fmt::Debug for AttachmentUpload<E> {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("AttachmentUpload").finish_non_exhaustive()
-    }
-}

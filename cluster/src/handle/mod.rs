@@ -43,12 +43,6 @@ impl<E: Engine> Clone for Cluster<E> {
     }
 }
 
-impl<E: Engine> std::fmt::Debug for Cluster<E> {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("Cluster").field("settings", self.settings()).finish_non_exhaustive()
-    }
-}
-
 impl<E: Engine> Cluster<E> {
     pub fn settings(&self) -> &Settings {
         self.features().node.settings()

@@ -27,12 +27,6 @@ pub struct LiveTls {
     checked_hash: Mutex<[u8; 32]>,
 }
 
-impl std::fmt::Debug for LiveTls {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("LiveTls").field("files", &self.files).finish_non_exhaustive()
-    }
-}
-
 impl LiveTls {
     /// Reads and checks the files of `[tls]`.
     pub fn load(files: &settings::Tls) -> Result<Arc<Self>, Failure> {
