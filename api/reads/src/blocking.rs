@@ -32,15 +32,26 @@ impl BlockingPool {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Problem> {
         let place = self.slots.take(address)?;
-        let turn = Arc::clone(&self.turns).acquire_owned().await;
-        let turn = turn.map_err(|_| Problem::new(Code::Overloaded))?;
-        // The job holds both permits until it finishes, even if the request is cancelled.
-        let done = tokio::task::spawn_blocking(move || {
-            let _held = (place, turn);
+        in_turn(&self.turns, move || {
+            let _place = place;
             work()
-        });
-        done.await.map_err(|_| Problem::new(Code::Internal))
+        })
+        .await
     }
+}
+
+/// Waits for one of `turns`, then runs `work` on a blocking thread. The turn is held until the work ends, even if the
+/// caller stops waiting.
+pub async fn in_turn<T: Send + 'static>(
+    turns: &Arc<Semaphore>,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Problem> {
+    let turn = Arc::clone(turns).acquire_owned().await.map_err(|_| Problem::new(Code::Overloaded))?;
+    let done = tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        work()
+    });
+    done.await.map_err(|_| Problem::new(Code::Internal))
 }
 
 #[cfg(test)]

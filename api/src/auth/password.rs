@@ -8,6 +8,7 @@ use std::sync::{Arc, OnceLock};
 use api_contract::credentials::password::{hash, matches};
 use api_contract::error::{Code, Problem};
 use api_contract::limits::SIGN_IN_QUEUE_MAX;
+use api_reads::blocking::in_turn;
 use tokio::sync::Semaphore;
 
 /// A dummy hash that matches no password. It is checked when the account does not exist.
@@ -37,7 +38,8 @@ impl PasswordQueue {
         let real = password.is_some() && hash.is_some();
         let password = password.unwrap_or_default();
         let _place = self.place()?;
-        let matched = self.work(move || matches(&password, &hash.unwrap_or_else(dummy_hash))).await?;
+        let matched =
+            in_turn(&self.turn, move || matches(&password, &hash.unwrap_or_else(dummy_hash))).await?;
         Ok(real && matched)
     }
 
@@ -51,7 +53,7 @@ impl PasswordQueue {
                 Some(current) => Ok(current),
                 None => hash(&password),
             };
-            let outcome = self.work(kept_or_new).await?;
+            let outcome = in_turn(&self.turn, kept_or_new).await?;
             hashes.push(outcome.map_err(|error| {
                 tracing::error!(%error, "a password could not be hashed");
                 Problem::new(Code::Internal)
@@ -62,19 +64,6 @@ impl PasswordQueue {
 
     fn place(&self) -> Result<tokio::sync::SemaphorePermit<'_>, Problem> {
         self.queue_slots.try_acquire().map_err(|_| Problem::new(Code::Overloaded))
-    }
-
-    /// Runs `work` on a blocking thread under a permit. The permit is held until the work ends, even if the caller
-    /// stops waiting.
-    async fn work<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Problem> {
-        let turn =
-            Arc::clone(&self.turn).acquire_owned().await.map_err(|_| Problem::new(Code::Overloaded))?;
-        let done = tokio::task::spawn_blocking(move || {
-            let value = work();
-            drop(turn);
-            value
-        });
-        done.await.map_err(|_| Problem::new(Code::Internal))
     }
 }
 

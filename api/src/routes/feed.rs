@@ -10,6 +10,7 @@ use std::time::Duration;
 use api_contract::error::{Code, Problem};
 use api_contract::limits::{CHANGES_WAIT_MS_MAX, FEED_READERS_MAX};
 use api_http::address::ClientAddress;
+use api_reads::blocking::in_turn;
 use api_reads::ports::{Queries, ReadError, StateView};
 use axum::extract::State;
 use axum::response::Response;
@@ -100,13 +101,7 @@ impl Default for Feed {
 impl Feed {
     /// Waits for a read permit, then reads a page.
     async fn read(&self, view: Arc<dyn StateView>, query: FeedQuery) -> Result<EncodedFeedPage, Problem> {
-        let turn = Arc::clone(&self.readers).acquire_owned().await;
-        let turn = turn.map_err(|_| Problem::new(Code::Overloaded))?;
-        let encoded = tokio::task::spawn_blocking(move || {
-            let _turn = turn;
-            write(&*view, query)
-        });
-        encoded.await.map_err(|_| Problem::new(Code::Internal))?
+        in_turn(&self.readers, move || write(&*view, query)).await?
     }
 
     /// Resolves when there may be events after the log index `after`. The caller has found no new events up to that
