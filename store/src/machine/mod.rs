@@ -44,6 +44,7 @@ pub(crate) use open::{
     check_level, check_level_of, create, open, read_applied, read_ledger, read_points, read_sums,
 };
 pub use party_totals::PartyTotalsChecks;
+pub(crate) use rows::read_row;
 pub use scrub::differing_parts;
 pub(crate) use snapshots::describe;
 pub use snapshots::{IncomingSnapshot, VerifiedSnapshot};

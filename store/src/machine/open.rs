@@ -18,7 +18,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::buffer::Buffer;
 use super::hash::SumsPoint;
 use super::recent::RecentSums;
-use super::rows::{Lookup, between};
+use super::rows::{Lookup, between, read_row};
 use super::view::{FlushedState, StateSnapshot};
 use super::{AppliedPosition, Core, DirtyRegions, Machine, NewAttachments, Shared};
 use crate::attachments::AttachmentFiles;
@@ -105,9 +105,7 @@ pub(super) fn read_catalog<R: Reader>(reader: &R, contests: &Contests) -> Result
 
 /// The ledger of a state database; `None` before the first entry.
 pub(crate) fn read_ledger<R: Reader>(reader: &R) -> Result<Option<Ledger>, StoreError> {
-    let value = reader.get(&keys::row(&RowKey::Ledger))?;
-    let row = value.map(|value| codec::decode_row(&RowKey::Ledger, &value)).transpose();
-    let row = row.map_err(StoreError::damaged("the ledger"))?;
+    let row = read_row(reader, &RowKey::Ledger)?;
     Ok(if let Some(Row::Ledger(ledger)) = row { Some(ledger) } else { None })
 }
 

@@ -31,6 +31,11 @@ fn decode(key: &RowKey, value: &[u8]) -> Result<Row, StoreError> {
         .map_err(|source| StoreError::Damaged { what: format!("row {key:?}"), source })
 }
 
+/// Reads a row without a cache.
+pub(crate) fn read_row<R: Reader>(database: &R, key: &RowKey) -> Result<Option<Row>, StoreError> {
+    database.get(&keys::row(key))?.map(|value| decode(key, &value)).transpose()
+}
+
 /// Decodes a stored row and hashes it.
 pub(super) fn slot_of(key: &RowKey, key_bytes: &[u8], value: &[u8]) -> Result<Slot, StoreError> {
     let stored_hash = contribution(&mut Vec::with_capacity(key_bytes.len() + value.len()), key_bytes, value);
@@ -84,7 +89,7 @@ impl Lookup {
         if self.cache.takes(key) {
             return Ok(self.slot(database, index, key)?.row.map(Arc::unwrap_or_clone));
         }
-        database.get(&keys::row(key))?.map(|value| decode(key, &value)).transpose()
+        read_row(database, key)
     }
 }
 

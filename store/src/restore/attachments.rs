@@ -8,16 +8,15 @@ use tally::storage::Storage;
 
 use crate::engine::{Direction, Disk, OpenMode, Reader as _};
 use crate::error::StoreError;
-use crate::{attachments, codec, directory, keys};
+use crate::machine::read_row;
+use crate::{attachments, directory, keys};
 
 /// Counts the attachments that the state on `disk` references but none of `holders` has. No node may be running on
 /// `disk`. Returns `None` if attachments are in an object storage bucket, because only a running node checks the
 /// bucket.
 pub fn lost_attachments<D: Disk>(disk: &D, holders: &[D]) -> Result<Option<u64>, StoreError> {
     let rows = disk.open(&directory::current(disk)?, OpenMode::ReadOnly)?;
-    let storage =
-        rows.get(&keys::row(&RowKey::Storage))?.map(|bytes| codec::decode_row(&RowKey::Storage, &bytes));
-    let storage = storage.transpose().map_err(StoreError::damaged("Storage"))?;
+    let storage = read_row(&rows, &RowKey::Storage)?;
     if matches!(storage, Some(Row::Storage(choice)) if choice.storage != Storage::Nodes) {
         return Ok(None);
     }

@@ -24,7 +24,7 @@ use crate::engine::{Batch, Disk, Engine, OpenMode};
 use crate::entry::{LogId, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
-use crate::machine::{Sums, recompute, sums};
+use crate::machine::{Sums, read_row, recompute, sums};
 use crate::snapshot::CHUNK_BYTES_MAX;
 use crate::{directory, keys, log};
 
@@ -179,9 +179,7 @@ fn end_sessions<E: Engine>(engine: &E) -> Result<u128, StoreError> {
     batch.delete_range(keys::SESSIONS_FIRST, keys::SESSIONS_END);
     engine.write(&batch)?;
     for key in (1..=ledger.accounts).map(|id| RowKey::Account(AccountId(id))) {
-        let Some(bytes) = engine.get(&keys::row(&key))? else { continue };
-        let damaged = |source| StoreError::Damaged { what: format!("{key:?}"), source };
-        if let Row::Account(mut account) = codec::decode_row(&key, &bytes).map_err(damaged)? {
+        if let Some(Row::Account(mut account)) = read_row(engine, &key)? {
             account.sessions_after = account.ending_sessions(ledger.log_time);
             let mut batch = Batch::new();
             batch.put(keys::row(&key), codec::encode_row(&Row::Account(account)));

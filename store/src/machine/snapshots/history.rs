@@ -10,8 +10,7 @@ use tally::row::{Row, RowKey};
 use crate::engine::{Engine, Reader};
 use crate::entry::LogId;
 use crate::error::StoreError;
-use crate::machine::{View, read_ledger};
-use crate::{codec, keys};
+use crate::machine::{View, read_ledger, read_row};
 
 /// Fails with `HistoryDiffers` if the state `received`, which ends with the entry `last`, does not come from the same
 /// history as `own`.
@@ -34,11 +33,7 @@ pub(super) fn check<E: Engine, R: Reader>(
         return Ok(());
     }
     let Ok(Some(newest)) = event_at(log.last, |key| own.row(key)) else { return Ok(()) };
-    let row = |key: &RowKey| {
-        let value = received.get(&keys::row(key))?;
-        let row = value.map(|value| codec::decode_row(key, &value)).transpose();
-        row.map_err(StoreError::damaged("a row of the snapshot"))
-    };
+    let row = |key: &RowKey| read_row(received, key);
     if event_at(log.last, row)? == Some(newest) { Ok(()) } else { differs(log.last.index) }
 }
 
