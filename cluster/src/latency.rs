@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tally::ids::NodeId;
-use tally::units;
+use tally::units::{self, micros};
 
 use crate::runtime::{self, Instant};
 use crate::settings::{GROUP_WAIT_MS_MAX, Settings};
@@ -226,10 +226,6 @@ impl Latency {
             );
         }
     }
-}
-
-fn micros(time: Duration) -> u64 {
-    u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
 }
 
 fn load(micros: &AtomicU64) -> Duration {

@@ -3,7 +3,7 @@
 //! Invariant: codes are compared in constant time. The command carries the matched time step, and the state machine
 //! accepts each step only once.
 
-use api_contract::error::{Code, Problem};
+use api_contract::error::Problem;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha1::Sha1;
 use subtle::ConstantTimeEq as _;
@@ -18,12 +18,7 @@ const SECRET_BYTES: usize = 20;
 const ALPHABET: &[u8; 32] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
 pub fn new() -> Result<Vec<u8>, Problem> {
-    let mut secret = vec![0; SECRET_BYTES];
-    getrandom::fill(&mut secret).map_err(|error| {
-        tracing::error!(%error, "could not generate a random TOTP secret");
-        Problem::new(Code::Internal)
-    })?;
-    Ok(secret)
+    super::token::random::<SECRET_BYTES>().map(Vec::from)
 }
 
 /// Returns the time step whose TOTP code equals `text`. Only the steps that are accepted at `now` are tried.

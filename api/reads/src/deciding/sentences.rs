@@ -4,6 +4,7 @@ use api_contract::dto::seats::SeatHolders;
 use api_contract::dto::text::grouped;
 
 use super::{Decision, Line, Position, Rule, Spread};
+use crate::number::Share;
 
 const PART: &str = "Angka ini hanya sebagian dari suara yang menentukan.";
 
@@ -70,7 +71,7 @@ impl Line {
 }
 
 fn percent(basis_points: u32) -> String {
-    format!("{},{:02}%", basis_points / 100, basis_points % 100)
+    Share::from_basis_points(basis_points).text()
 }
 
 fn majority(name: &str, votes: u64, all_votes: u64, spread: Option<Spread>) -> String {
