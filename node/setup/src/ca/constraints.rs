@@ -15,9 +15,7 @@ use x509_parser::extensions::GeneralName;
 use x509_parser::oid_registry::OID_X509_SERIALNUMBER;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
-use super::{
-    AUTHORITY_CERTIFICATE, Authority, authority_parameters, certificate_error, first_certificate, save,
-};
+use super::{AUTHORITY_CERTIFICATE, Authority, authority_parameters, first_certificate, save};
 use crate::durable::Access;
 use crate::failure::Failure;
 use crate::text;
@@ -140,8 +138,7 @@ impl Authority {
         });
         let parameters =
             authority_parameters(self.cluster, &self.name, rotation_id.as_deref(), Some(permitted))?;
-        let certificate =
-            parameters.self_signed(self.issuer.key()).map_err(|error| certificate_error(&error))?;
+        let certificate = parameters.self_signed(self.issuer.key())?;
         let bundle = self.certificate_pem.replacen(
             first_certificate(&self.certificate_pem),
             certificate.pem().trim_end(),

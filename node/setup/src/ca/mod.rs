@@ -71,7 +71,7 @@ impl Authority {
         fill(&mut cluster).map_err(|error| Failure::failed(error.to_string()))?;
         let key = new_key()?;
         let parameters = authority_parameters(cluster, name, None, Some(constraints::local()))?;
-        let certificate = parameters.self_signed(&key).map_err(|error| certificate_error(&error))?;
+        let certificate = parameters.self_signed(&key)?;
         save(directory, AUTHORITY_KEY, key.serialize_pem().as_bytes(), Access::Owner)?;
         save(directory, AUTHORITY_CERTIFICATE, certificate.pem().as_bytes(), Access::Everyone)?;
         let certificate_pem = certificate.pem();
@@ -94,7 +94,7 @@ impl Authority {
             })
         };
         let certificate_pem = read(AUTHORITY_CERTIFICATE)?;
-        let key = KeyPair::from_pem(&read(AUTHORITY_KEY)?).map_err(|error| certificate_error(&error))?;
+        let key = KeyPair::from_pem(&read(AUTHORITY_KEY)?)?;
         let certificate = CertificateDer::from_pem_slice(certificate_pem.as_bytes()).ok();
         let names = certificate
             .as_ref()
@@ -112,8 +112,7 @@ impl Authority {
                 "{shown}: certificate and key do not belong together; if a rotation was interrupted, run `rakit ca rotate` again"
             )));
         }
-        let issuer = Issuer::from_ca_cert_pem(first_certificate(&certificate_pem), key)
-            .map_err(|error| certificate_error(&error))?;
+        let issuer = Issuer::from_ca_cert_pem(first_certificate(&certificate_pem), key)?;
         Ok(Self { cluster, name, certificate_pem, issuer })
     }
 
@@ -138,8 +137,7 @@ impl Authority {
         key_name: &str,
     ) -> Result<(), Failure> {
         let key = new_key()?;
-        let certificate =
-            parameters.signed_by(&key, &self.issuer).map_err(|error| certificate_error(&error))?;
+        let certificate = parameters.signed_by(&key, &self.issuer)?;
         save(directory, key_name, key.serialize_pem().as_bytes(), Access::Owner)?;
         save(directory, certificate_name, certificate.pem().as_bytes(), Access::Everyone)
     }
@@ -150,7 +148,7 @@ impl Authority {
         node: NodeName,
         hosts: &[String],
     ) -> Result<(CertificateParams, CertificateParams), Failure> {
-        let uri = node.to_string().try_into().map_err(|error| certificate_error(&error))?;
+        let uri = node.to_string().try_into()?;
         // If the CA has name constraints, omit the hosts from the peer certificate. Peers do not need them. Releases
         // before 0.3.0 would also refuse the certificate if their copy of `ca.pem` did not permit one of the hosts.
         let peer_hosts = if self.is_constrained() { &[] } else { hosts };
@@ -198,7 +196,7 @@ fn authority_parameters(
     if let Some(rotation_id) = rotation_id {
         parameters.distinguished_name.push(DnType::CustomDnType(SERIAL_NUMBER.into()), rotation_id);
     }
-    let uri = authority_uri(cluster).try_into().map_err(|error| certificate_error(&error))?;
+    let uri = authority_uri(cluster).try_into()?;
     parameters.subject_alt_names = vec![SanType::URI(uri)];
     parameters.name_constraints = permitted
         .map(|permitted_subtrees| NameConstraints { permitted_subtrees, excluded_subtrees: Vec::new() });
@@ -248,11 +246,13 @@ fn first_certificate(bundle: &str) -> &str {
 }
 
 fn new_key() -> Result<KeyPair, Failure> {
-    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(|error| certificate_error(&error))
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(Failure::from)
 }
 
-fn certificate_error(error: &rcgen::Error) -> Failure {
-    Failure::precondition(text!("sertifikat: {error}", "certificate: {error}"))
+impl From<rcgen::Error> for Failure {
+    fn from(error: rcgen::Error) -> Self {
+        Self::precondition(text!("sertifikat: {error}", "certificate: {error}"))
+    }
 }
 
 fn save(directory: &Path, name: &str, bytes: &[u8], access: Access) -> Result<(), Failure> {

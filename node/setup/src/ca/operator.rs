@@ -7,7 +7,7 @@ use std::path::Path;
 use api_contract::credentials::operator::OperatorAccount;
 use rcgen::{ExtendedKeyUsagePurpose, SanType};
 
-use super::{AUTHORITY_CERTIFICATE, Authority, certificate_error, leaf, refuse_existing, save, set_validity};
+use super::{AUTHORITY_CERTIFICATE, Authority, leaf, refuse_existing, save, set_validity};
 use crate::durable::Access;
 use crate::failure::Failure;
 use crate::text;
@@ -33,8 +33,7 @@ impl Authority {
         }
         refuse_existing(&directory.join(OPERATOR_KEY))?;
         let mut parameters = leaf(&format!("rakit operator {name}"), &[])?;
-        let uri =
-            operator_uri(self.cluster, account).try_into().map_err(|error| certificate_error(&error))?;
+        let uri = operator_uri(self.cluster, account).try_into()?;
         parameters.subject_alt_names.push(SanType::URI(uri));
         parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         set_validity(&mut parameters, jiff::Span::new().days(days))?;

@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 use super::{
-    AUTHORITY_CERTIFICATE, AUTHORITY_KEY, Authority, authority_parameters, certificate_error, constraints,
-    date_in, first_certificate, new_key, save,
+    AUTHORITY_CERTIFICATE, AUTHORITY_KEY, Authority, authority_parameters, constraints, date_in,
+    first_certificate, new_key, save,
 };
 use crate::durable::{self, Access};
 use crate::failure::{Failure, write_error};
@@ -61,7 +61,7 @@ impl Authority {
         permitted.as_mut().map(|permitted| constraints::widen(permitted, hosts)).transpose()?;
         let parameters =
             authority_parameters(old.cluster, &old.name, Some(&tally::ids::hex(&rotation_id)), permitted)?;
-        let certificate = parameters.self_signed(&key).map_err(|error| certificate_error(&error))?;
+        let certificate = parameters.self_signed(&key)?;
         let certificate_pem = certificate.pem();
         save(directory, OLD_KEY, &read(directory, AUTHORITY_KEY)?.unwrap_or_default(), Access::Owner)?;
         save(directory, OLD_CERTIFICATE, old.certificate_pem.as_bytes(), Access::Everyone)?;
@@ -165,10 +165,8 @@ fn previous_issuer(directory: &Path) -> Result<Option<Issuer<'static, KeyPair>>,
         return Ok(None);
     };
     let (certificate, key) = (String::from_utf8_lossy(&certificate), String::from_utf8_lossy(&key));
-    let key = KeyPair::from_pem(&key).map_err(|error| certificate_error(&error))?;
-    Issuer::from_ca_cert_pem(first_certificate(&certificate), key)
-        .map(Some)
-        .map_err(|error| certificate_error(&error))
+    let key = KeyPair::from_pem(&key)?;
+    Issuer::from_ca_cert_pem(first_certificate(&certificate), key).map(Some).map_err(Failure::from)
 }
 
 /// Reads a file in the directory; `None` if it does not exist.
@@ -203,6 +201,6 @@ fn signed_revocation_list(
         revoked_certs: revoked.serials.iter().map(entry).collect::<Result<_, Failure>>()?,
         key_identifier_method: KeyIdMethod::Sha256,
     };
-    let list = parameters.signed_by(issuer).map_err(|error| certificate_error(&error))?;
-    list.pem().map_err(|error| certificate_error(&error))
+    let list = parameters.signed_by(issuer)?;
+    list.pem().map_err(Failure::from)
 }

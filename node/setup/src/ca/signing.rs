@@ -10,8 +10,8 @@ use rcgen::{CertificateParams, CertificateSigningRequestParams, KeyPair};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AUTHORITY_CERTIFICATE, Authority, PEER_CERTIFICATE, PEER_KEY, SERVER_CERTIFICATE, SERVER_KEY,
-    certificate_error, new_key, save,
+    AUTHORITY_CERTIFICATE, Authority, PEER_CERTIFICATE, PEER_KEY, SERVER_CERTIFICATE, SERVER_KEY, new_key,
+    save,
 };
 use crate::durable::Access;
 use crate::failure::Failure;
@@ -39,8 +39,8 @@ impl NodeKeys {
             let parameters = CertificateParams::new(hosts).map_err(|error| {
                 Failure::usage(text!("--host tidak berlaku: {error}", "--host is not valid: {error}"))
             })?;
-            let request = parameters.serialize_request(key).map_err(|error| certificate_error(&error))?;
-            request.pem().map_err(|error| certificate_error(&error))
+            let request = parameters.serialize_request(key)?;
+            request.pem().map_err(Failure::from)
         };
         let (peer_request, server_request) = (request(&peer)?, request(&server)?);
         Ok(Self { peer: peer.serialize_pem(), server: server.serialize_pem(), peer_request, server_request })
@@ -88,7 +88,7 @@ impl Authority {
         let (peer, server) = self.leaves(node, hosts)?;
         let sign = |parameters: CertificateParams, request: &CertificateSigningRequestParams| {
             let signed = parameters.signed_by(&request.public_key, &self.issuer);
-            signed.map(|certificate| certificate.pem()).map_err(|error| certificate_error(&error))
+            signed.map(|certificate| certificate.pem()).map_err(Failure::from)
         };
         Ok((sign(peer, &requests.peer)?, sign(server, &requests.server)?))
     }
