@@ -108,7 +108,7 @@ pub(super) async fn download(
         Err(AttachmentError::Unknown) if wants_picture => return Ok(lost_picture()),
         opened => opened?,
     };
-    if info.scan.as_ref().is_some_and(|scan| !scan.clean) {
+    if info.scan.as_ref().is_some_and(|scan| !scan.is_clean()) {
         return Err(withdrawn());
     }
     let mut response = Response::new(downloads::body(Arc::from(content), place));

@@ -8,13 +8,14 @@ use api_contract::dto::attachments::LostAttachments;
 use api_contract::dto::storage::{StorageStatus, TakeOver};
 use api_contract::media::MediaType;
 use api_reads::ports::{
-    AttachmentError, AttachmentInfo, AttachmentScan, Attachments, Content, Finding, OpenAttachment,
-    OperationError, Scanner, ScannerError, Scratch, ScratchFile,
+    AttachmentError, AttachmentInfo, Attachments, Content, Finding, OpenAttachment, OperationError, Scanner,
+    ScannerError, Scratch, ScratchFile,
 };
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use sha2::{Digest as _, Sha256};
+use tally::attachment::Scan;
 use tally::ids::AttachmentId;
 
 /// The bytes that the test scanner reports as a virus.
@@ -45,12 +46,7 @@ impl MemoryAttachments {
     }
 }
 
-fn put(
-    stored: &AttachmentMap,
-    media_type: MediaType,
-    bytes: Bytes,
-    scan: Option<AttachmentScan>,
-) -> AttachmentInfo {
+fn put(stored: &AttachmentMap, media_type: MediaType, bytes: Bytes, scan: Option<Scan>) -> AttachmentInfo {
     let id = AttachmentId(Sha256::digest(&bytes).into());
     let info = AttachmentInfo { id, size: u64::try_from(bytes.len()).unwrap(), media_type, scan };
     stored.lock().unwrap().insert(id, (info.clone(), bytes));
@@ -118,7 +114,7 @@ impl Attachments for MemoryAttachments {
         &self,
         bytes: Bytes,
         media_type: MediaType,
-        scan: AttachmentScan,
+        scan: Scan,
     ) -> BoxFuture<'_, Result<AttachmentInfo, AttachmentError>> {
         async move { Ok(put(&self.stored, media_type, bytes, Some(scan))) }.boxed()
     }

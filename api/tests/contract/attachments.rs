@@ -183,7 +183,7 @@ async fn attachment_found_infected_by_rescan_is_410() {
     assert_eq!(rescan["found"], json!([name]));
     refused(&world.get(&path).await, 410, "gone");
     let known = world.attachments.stored.lock().unwrap()[&good.id].0.scan.clone();
-    assert!(known.is_some_and(|scan| scan.clean && scan.engine == "Uji 1.0"));
+    assert!(known.is_some_and(|scan| scan.is_clean() && scan.engine == "Uji 1.0"));
     let page = world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await;
     assert_eq!(page.body["attachments"][0]["sha256"], name, "the form is untouched");
 }

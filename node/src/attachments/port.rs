@@ -6,13 +6,13 @@ use api_contract::dto::attachments::{LostAttachment, LostAttachments};
 use api_contract::dto::storage::{StorageStatus, TakeOver};
 use api_contract::media::MediaType;
 use api_reads::ports::{
-    AttachmentError, AttachmentInfo, AttachmentScan, Attachments, Content, OpenAttachment, OperationError,
+    AttachmentError, AttachmentInfo, Attachments, Content, OpenAttachment, OperationError,
 };
 use bucket::{Attachment, BucketError, Folder};
 use bytes::Bytes;
 use cluster::{AttachmentFailure, DiskLevel};
 use futures_util::future::{BoxFuture, join_all};
-use store::{AttachmentFileReader, AttachmentMetadata, RocksDisk, ScanResult};
+use store::{AttachmentFileReader, AttachmentMetadata, RocksDisk, Scan, ScanResult};
 use tally::ids::{AttachmentId, hex};
 use tally::query::StateQueries as _;
 use tally::storage::{Storage, StorageChoice};
@@ -20,7 +20,7 @@ use tally::units;
 use tokio::sync::SemaphorePermit;
 use tokio::time::{Instant, timeout};
 
-use super::convert::{about, from_bucket, from_nodes, info};
+use super::convert::{from_bucket, from_nodes, info};
 use super::find::{FETCH_DEADLINE, read_whole};
 use super::{AttachmentStore, unavailable};
 
@@ -215,10 +215,11 @@ impl Attachments for AttachmentStore {
         &self,
         bytes: Bytes,
         media_type: MediaType,
-        scan: AttachmentScan,
+        scan: Scan,
     ) -> BoxFuture<'_, Result<AttachmentInfo, AttachmentError>> {
         Box::pin(async move {
-            let (choice, about) = (self.choice(), about(media_type, Some(scan)));
+            let choice = self.choice();
+            let about = AttachmentMetadata { media_type, scan: Some(scan) };
             if choice.storage.writes_to_bucket() {
                 let info =
                     self.store_in_bucket(&choice, bytes.clone(), about.clone()).await.map_err(from_bucket)?;
@@ -236,7 +237,8 @@ impl Attachments for AttachmentStore {
         Box::pin(async move {
             let base = self.cdn_url.as_ref()?;
             let choice = Some(self.choice()).filter(|choice| choice.storage.writes_to_bucket())?;
-            let is_clean = self.describe_in_bucket(&choice, id).await?.scan.is_none_or(|scan| scan.clean);
+            let is_clean =
+                self.describe_in_bucket(&choice, id).await?.scan.is_none_or(|scan| scan.is_clean());
             is_clean.then(|| format!("{base}/{}", Folder::Photos.key(id)))
         })
     }
@@ -332,7 +334,8 @@ impl Attachments for AttachmentStore {
 
     fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<(), AttachmentError>> {
         Box::pin(async move {
-            let (choice, about) = (self.choice(), about(info.media_type, info.scan));
+            let choice = self.choice();
+            let about = AttachmentMetadata { media_type: info.media_type, scan: info.scan };
             self.cluster.set_attachment_metadata(info.id, about.clone()).await.map_err(from_nodes)?;
             if choice.storage == Storage::Nodes {
                 return Ok(());

@@ -94,6 +94,12 @@ pub struct Scan {
     pub verdict: ScanResult,
 }
 
+impl Scan {
+    pub fn is_clean(&self) -> bool {
+        self.verdict == ScanResult::Clean
+    }
+}
+
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AttachmentMetadata {
     pub media_type: MediaType,

@@ -139,7 +139,7 @@ pub async fn reduce(
         opened => opened?,
     };
     let AttachmentInfo { size, media_type, scan, .. } = file.info;
-    if media_type == MediaType::Pdf || scan.is_none_or(|scan| !scan.clean) {
+    if media_type == MediaType::Pdf || scan.is_none_or(|scan| !scan.is_clean()) {
         return Ok(None);
     }
     let measured =

@@ -9,19 +9,11 @@ use api_contract::dto::storage::{StorageStatus, TakeOver};
 use api_contract::media::MediaType;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
-use tally::ids::{AttachmentId, LogTime};
+use tally::attachment::Scan;
+use tally::ids::AttachmentId;
 use tally::storage::Storage;
 
 use super::errors::OperationError;
-
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct AttachmentScan {
-    pub at: LogTime,
-    /// The scanner's name and signature version, at most 100 bytes.
-    pub engine: String,
-    /// Whether the scan found no malware.
-    pub clean: bool,
-}
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AttachmentInfo {
@@ -32,7 +24,7 @@ pub struct AttachmentInfo {
     /// The detected type.
     pub media_type: MediaType,
     /// The last scan; `None` before the first.
-    pub scan: Option<AttachmentScan>,
+    pub scan: Option<Scan>,
 }
 
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
@@ -122,7 +114,7 @@ pub trait Attachments: Send + Sync + 'static {
         &self,
         bytes: Bytes,
         media_type: MediaType,
-        scan: AttachmentScan,
+        scan: Scan,
     ) -> BoxFuture<'_, Result<AttachmentInfo, AttachmentError>>;
     /// The attachment's CDN URL. `None` if no CDN is configured, or if the bucket has no copy that may be served.
     fn cdn_url(&self, id: AttachmentId) -> BoxFuture<'_, Option<String>>;

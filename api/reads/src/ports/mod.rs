@@ -23,8 +23,8 @@ use tally::outcome::Answer;
 use tally::region::RegionCode;
 
 pub use attachments::{
-    AttachmentError, AttachmentInfo, AttachmentScan, Attachments, Content, Finding, OpenAttachment, Scanner,
-    ScannerError, Scratch, ScratchFile,
+    AttachmentError, AttachmentInfo, Attachments, Content, Finding, OpenAttachment, Scanner, ScannerError,
+    Scratch, ScratchFile,
 };
 pub use backups::{Backups, FollowerReport, OfferedBackup};
 pub use diagnostics::Diagnostics;
