@@ -105,7 +105,7 @@ async fn restore_applies_the_given_settings_file() {
         found.map(|key| new.pointer(key).unwrap()),
         ["wan", "+628110000001", "127.0.0.9", "127.0.0.1:8091"]
     );
-    assert_eq!(new.pointer("/attachments/upload_url"), None);
+    assert_eq!(new["attachments"]["upload_url"], "");
 }
 
 /// Recovers a cluster of one from the data of the stopped node 3, and starts it in that node's place.
