@@ -41,11 +41,14 @@ async fn killed_nodes_of_every_release_replay_to_the_recorded_hash() {
     for release in releases::all() {
         let folder = tempfile::tempdir().unwrap();
         let (nodes, recorded) = killed_nodes(&release, folder.path()).await;
-        let point = recorded["points"].as_array().unwrap().last().unwrap()["index"].as_u64();
+        assert!(
+            recorded["nodes"][2]["index"].as_u64()
+                < recorded["points"].as_array().unwrap().last().unwrap()["index"].as_u64()
+        );
         for (node, stored) in nodes.iter().zip(recorded["nodes"].as_array().unwrap()) {
             let found = rakit(["fsck", text(&node.dir.join("data")), "--json"]).await.expect_code(0).json();
             assert_eq!(found["hash"], stored["hash"], "{}: {found}", release.version);
-            assert!(found["index"].as_u64() < point, "{}: nothing to replay: {found}", release.version);
+            assert!(found["index"] != found["last_index"], "{}: nothing to replay: {found}", release.version);
         }
         replays(&nodes, &recorded).await;
     }
@@ -56,13 +59,13 @@ async fn one_killed_node_of_every_release_is_recovered_with_all_its_entries() {
     for release in releases::all() {
         let folder = tempfile::tempdir().unwrap();
         let (nodes, recorded) = killed_nodes(&release, folder.path()).await;
-        let (old, settings) = (folder.path().join("old"), nodes[0].settings());
-        fs::rename(nodes[0].dir.join("data"), &old).unwrap();
+        let (old, settings) = (folder.path().join("old"), nodes[2].settings());
+        fs::rename(nodes[2].dir.join("data"), &old).unwrap();
         let words =
             ["recover", "apply", "--from", text(&old), "--config", text(&settings), "--name", "rakit"];
-        rakit([&words[..], &["--unreachable", "2", "--unreachable", "3"]].concat()).await.expect_code(0);
-        let _process = serve(&nodes[..1]).await;
-        answers_as(&nodes[..1], &recorded, &MOMENT).await;
+        rakit([&words[..], &["--unreachable", "1", "--unreachable", "2"]].concat()).await.expect_code(0);
+        let _process = serve(&nodes[2..]).await;
+        answers_as(&nodes[2..], &recorded, &MOMENT).await;
     }
 }
 
