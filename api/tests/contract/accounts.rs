@@ -1,16 +1,13 @@
 //! Accounts over HTTP: one-time codes, own credentials, administration, the audit log.
 
-use std::net::{IpAddr, Ipv4Addr};
 use std::sync::atomic::Ordering;
 
 use api::auth::second_factor;
-use api_http::address::ClientAddress;
-use axum::Extension;
 use serde_json::{Value, json};
 use tally::command::{Command, Item, Principal};
 use tally::ids::LogTime;
 
-use super::world::{PASSWORD, Reply, STATION, World, call, form, refused, tally, uuid};
+use super::world::{PASSWORD, Reply, STATION, World, call, form, from_address, refused, tally, uuid};
 
 /// A write with a fresh idempotency key.
 async fn write(world: &World, token: &str, method: &str, path: &str, body: Option<&Value>) -> Reply {
@@ -252,7 +249,7 @@ async fn whole_log(world: &World, auditor: &str) -> Vec<Value> {
 #[tokio::test]
 async fn audit_log_records_failed_sign_ins_and_denied_requests() {
     let world = World::new().await;
-    let there = world.officer.clone().layer(Extension(ClientAddress(IpAddr::V4(Ipv4Addr::new(10, 0, 0, 9)))));
+    let there = from_address(&world.officer, [10, 0, 0, 9]);
     for _ in 0..3 {
         let wrong = json!({"username": "petugas", "password": "salah"});
         refused(&call(&there, "POST", "/api/v1/session", &[], Some(&wrong)).await, 401, "unauthenticated");

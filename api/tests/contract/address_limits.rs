@@ -4,22 +4,18 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use api_http::address::ClientAddress;
 use axum::body::Body;
-use axum::http::{Request, Response};
+use axum::http::Response;
 use futures_util::poll;
 use serde_json::json;
 use tally::command::{Command, Item, Principal};
 use tally::ids::NodeId;
-use tower::ServiceExt as _;
 
-use super::world::{STATION, World, form, refused, tally};
+use super::world::{STATION, World, form, from_address, open, refused, tally};
 
 /// Sends a GET and leaves the response body unread.
 async fn ask(world: &World, host: u8, path: &str) -> Response<Body> {
-    let address = ClientAddress([192, 0, 2, host].into());
-    let request = Request::get(path).extension(address).body(Body::empty()).unwrap();
-    world.public.clone().oneshot(request).await.unwrap()
+    open(&from_address(&world.public, [192, 0, 2, host]), path, &[]).await
 }
 
 /// Leaves `limit` responses unread for one address. Checks that this address then gets 429, while another address is

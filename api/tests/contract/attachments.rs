@@ -3,17 +3,15 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use axum::Router;
 use axum::body::Body;
 use axum::http::Request;
 use bytes::Bytes;
-use http_body_util::BodyExt as _;
 use image::{DynamicImage, ImageFormat, RgbImage};
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
 use super::attachment_store::BAD;
-use super::world::{Reply, STATION, World, form, raw, refused, tally};
+use super::world::{Reply, STATION, World, download, form, raw, refused, tally};
 
 const UPLOAD: &str = "/api/v1/attachments";
 
@@ -32,14 +30,6 @@ async fn upload(world: &World, token: &str, kind: &str, bytes: Vec<u8>) -> Reply
 /// Number of stored attachments, and number of temporary upload files.
 fn file_counts(world: &World) -> (usize, usize) {
     (world.attachments.stored.lock().unwrap().len(), world.attachments.waiting.load(Ordering::Relaxed))
-}
-
-/// Sends a GET and returns the status, headers and whole body.
-async fn bytes_of(router: &Router, path: &str) -> (u16, http::HeaderMap, Bytes) {
-    let request = Request::builder().uri(path).body(Body::empty()).expect("a request");
-    let response = router.clone().oneshot(request).await.expect("an answer");
-    let (parts, body) = response.into_parts();
-    (parts.status.as_u16(), parts.headers, body.collect().await.expect("a body").to_bytes())
 }
 
 async fn report(world: &World, token: &str, sha256: &Value) {
@@ -69,7 +59,7 @@ async fn attachment_is_served_only_when_referenced_by_a_form() {
     refused(&world.get(&path).await, 404, "not-found");
     report(&world, &token, &reply.body["sha256"]).await;
 
-    let (status, headers, bytes) = bytes_of(&world.public, &path).await;
+    let (status, headers, bytes) = download(&world.public, &path, &[]).await;
     assert_eq!(status, 200);
     assert_eq!(u64::try_from(bytes.len()).unwrap(), reply.body["size"].as_u64().unwrap());
     let header = |name: &str| headers[name].to_str().unwrap().to_owned();

@@ -1,12 +1,11 @@
 //! Complaints: filed anonymously within limits, answered by officials in scope, and published with their answers.
 
-use std::net::{IpAddr, Ipv4Addr};
 use std::sync::atomic::Ordering;
 
 use api_reads::ports::SubmitError;
 use serde_json::{Value, json};
 
-use super::world::{FAR, Reply, SECOND, STATION, World, call, form, raw_from, refused, tally, uuid};
+use super::world::{FAR, Reply, SECOND, STATION, World, call, form, from_address, refused, tally, uuid};
 
 const PATH: &str = "/api/v1/stations/3175091001087/complaints";
 
@@ -15,13 +14,12 @@ fn complaint(text: &str) -> Value {
 }
 
 /// Files a complaint with the idempotency key `key`. Each value of `client` gives another IP address.
-async fn complain_as(world: &World, client: u32, key: &str, body: &Value) -> Reply {
-    let address = IpAddr::V4(Ipv4Addr::from_bits(0xc000_0200 + client));
-    let headers = [("idempotency-key", key), ("content-type", "application/json")];
-    raw_from(&world.officer, Some(address), "POST", PATH, &headers, body.to_string().into_bytes()).await
+async fn complain_as(world: &World, client: u8, key: &str, body: &Value) -> Reply {
+    let router = from_address(&world.officer, [192, 0, 2, client]);
+    call(&router, "POST", PATH, &[("idempotency-key", key)], Some(body)).await
 }
 
-async fn complain(world: &World, client: u32, text: &str) -> Reply {
+async fn complain(world: &World, client: u8, text: &str) -> Reply {
     complain_as(world, client, &uuid(), &complaint(text)).await
 }
 

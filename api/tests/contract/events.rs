@@ -1,13 +1,10 @@
 //! Subscribing to a region's results with server-sent events.
 
-use api_http::address::ClientAddress;
 use axum::body::Body;
-use axum::http::Request;
 use http_body_util::BodyExt as _;
 use serde_json::{Value, json};
-use tower::ServiceExt as _;
 
-use super::world::{SECOND, STATION, World, form, refused, tally};
+use super::world::{SECOND, STATION, World, form, from_address, open, refused, tally};
 
 const NATION: &str = "/api/v1/events?contest=ppwp&region=0";
 
@@ -15,11 +12,9 @@ struct Stream(Body);
 
 impl Stream {
     async fn open(world: &World, path: &str, seen: Option<u64>) -> Self {
-        let mut request = Request::get(path);
-        if let Some(seen) = seen {
-            request = request.header("last-event-id", seen.to_string());
-        }
-        let response = world.public.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap();
+        let seen = seen.map(|seen| seen.to_string());
+        let response =
+            open(&world.public, path, seen.as_deref().map(|id| ("last-event-id", id)).as_slice()).await;
         assert_eq!(response.status(), 200);
         assert_eq!(response.headers()["content-type"], "text/event-stream");
         assert_eq!(response.headers()["cache-control"], "no-store");
@@ -158,28 +153,24 @@ async fn events_reject_invalid_query() {
 async fn event_streams_are_limited_per_address() {
     const STREAMS_MAX: usize = 256;
     let world = World::new().await;
-    let ask = async |address: &str| {
-        let client = ClientAddress(address.parse().unwrap());
-        let request = Request::get(NATION).extension(client).body(Body::empty()).unwrap();
-        world.public.clone().oneshot(request).await.unwrap()
-    };
+    let (first, second) = ([192, 0, 2, 1], [192, 0, 2, 2]);
+    let ask = async |address| open(&from_address(&world.public, address), NATION, &[]).await;
     let mut streams = Vec::new();
     for _ in 0..STREAMS_MAX {
-        let response = ask("192.0.2.1").await;
+        let response = ask(first).await;
         assert_eq!(response.status(), 200);
         streams.push(response);
     }
-    let refused = ask("192.0.2.1").await;
+    let refused = ask(first).await;
     assert_eq!(refused.status(), 429);
     assert!(refused.headers().contains_key("retry-after"));
-    let browser = Request::get(NATION).header("accept", "text/event-stream");
-    let browser = browser.extension(ClientAddress("192.0.2.1".parse().unwrap())).body(Body::empty()).unwrap();
-    let postponed = world.public.clone().oneshot(browser).await.unwrap();
+    let browser = [("accept", "text/event-stream")];
+    let postponed = open(&from_address(&world.public, first), NATION, &browser).await;
     assert_eq!(postponed.status(), 200, "an EventSource would never come back after a 429");
     let mut stream = Stream(postponed.into_body());
     let wait_ms: u32 = stream.chunk().await.unwrap().trim().strip_prefix("retry: ").unwrap().parse().unwrap();
     assert!((15_000..30_000).contains(&wait_ms) && stream.chunk().await.is_none(), "{wait_ms}");
-    assert_eq!(ask("192.0.2.2").await.status(), 200);
+    assert_eq!(ask(second).await.status(), 200);
     drop(streams.pop());
-    assert_eq!(ask("192.0.2.1").await.status(), 200, "a closed stream frees its slot");
+    assert_eq!(ask(first).await.status(), 200, "a closed stream frees its slot");
 }

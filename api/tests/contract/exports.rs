@@ -2,23 +2,10 @@
 
 use std::io::Read as _;
 
-use axum::body::Body;
-use axum::http::{HeaderMap, Request};
-use http_body_util::BodyExt as _;
+use axum::http::HeaderMap;
 use serde_json::json;
-use tower::ServiceExt as _;
 
-use super::world::{SECOND, STATION, World, form, refused, tally};
-
-async fn file(world: &World, path: &str, headers: &[(&str, &str)]) -> (u16, HeaderMap, Vec<u8>) {
-    let mut request = Request::get(path);
-    for (name, value) in headers {
-        request = request.header(*name, *value);
-    }
-    let response = world.public.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap();
-    let (parts, body) = response.into_parts();
-    (parts.status.as_u16(), parts.headers, body.collect().await.unwrap().to_bytes().to_vec())
-}
+use super::world::{SECOND, STATION, World, download, form, refused, tally};
 
 #[tokio::test]
 async fn every_export_format_has_download_headers() {
@@ -31,12 +18,12 @@ async fn every_export_format_has_download_headers() {
         ("cdf.json", "application/json"),
     ] {
         let path = format!("/api/v1/exports/ppwp/3175.{ending}");
-        let (status, headers, bytes) = file(&world, &path, &[]).await;
+        let (status, headers, bytes) = download(&world.public, &path, &[]).await;
         assert_eq!((status, headers["content-type"].to_str().unwrap()), (200, media_type), "{path}");
         assert_eq!(headers["content-length"].to_str().unwrap(), bytes.len().to_string());
         assert_eq!(headers["content-disposition"], format!("attachment; filename=\"ppwp-3175.{ending}\""));
         let tag = headers["etag"].to_str().unwrap();
-        let (status, _, nothing) = file(&world, &path, &[("if-none-match", tag)]).await;
+        let (status, _, nothing) = download(&world.public, &path, &[("if-none-match", tag)]).await;
         assert_eq!((status, nothing.len()), (304, 0), "{path}");
     }
 }
@@ -44,7 +31,7 @@ async fn every_export_format_has_download_headers() {
 #[tokio::test]
 async fn csv_export_lists_held_and_absent_forms() {
     let world = World::counted().await;
-    let (_, headers, bytes) = file(&world, "/api/v1/exports/ppwp/0.csv", &[]).await;
+    let (_, headers, bytes) = download(&world.public, "/api/v1/exports/ppwp/0.csv", &[]).await;
     let text = String::from_utf8(bytes).unwrap();
     let lines: Vec<&str> = text.split("\r\n").collect();
     assert!(
@@ -69,8 +56,8 @@ async fn csv_export_lists_held_and_absent_forms() {
 async fn gzip_export_has_same_content_and_own_etag() {
     let world = World::counted().await;
     let path = "/api/v1/exports/ppwp/0.csv";
-    let (_, plain_headers, plain) = file(&world, path, &[]).await;
-    let (_, headers, packed) = file(&world, path, &[("accept-encoding", "gzip, br")]).await;
+    let (_, plain_headers, plain) = download(&world.public, path, &[]).await;
+    let (_, headers, packed) = download(&world.public, path, &[("accept-encoding", "gzip, br")]).await;
     assert_eq!(
         (&headers["content-encoding"], &headers["vary"]),
         (&"gzip".parse().unwrap(), &"Accept-Encoding".parse().unwrap())
@@ -85,14 +72,14 @@ async fn gzip_export_has_same_content_and_own_etag() {
 async fn correction_appears_in_next_export() {
     let world = World::counted().await;
     let path = "/api/v1/exports/ppwp/3175091001.json";
-    let (_, first, _) = file(&world, path, &[]).await;
-    let (_, same, _) = file(&world, path, &[]).await;
+    let (_, first, _) = download(&world.public, path, &[]).await;
+    let (_, same, _) = download(&world.public, path, &[]).await;
     assert_eq!(first["etag"], same["etag"]);
     let token = world.token("petugas").await;
     let mut corrected = tally(&form());
     corrected["reason"] = "salah ketik".into();
     assert_eq!(world.put(&token, SECOND, 1, &corrected).await.status, 200);
-    let (_, next, bytes) = file(&world, path, &[]).await;
+    let (_, next, bytes) = download(&world.public, path, &[]).await;
     assert_ne!(first["etag"], next["etag"]);
     let file: serde_json::Value = serde_json::from_slice(&bytes).unwrap();
     assert_eq!(file["stations"][1]["revision"], 2);
@@ -104,13 +91,13 @@ async fn cached_export_is_served_until_client_requests_newer_index() {
     let world = World::counted().await;
     let path = "/api/v1/exports/ppwp/3175.csv";
     let index = |headers: &HeaderMap| headers["rakit-index"].to_str().unwrap().parse::<u64>().unwrap();
-    let (_, first, before) = file(&world, path, &[]).await;
+    let (_, first, before) = download(&world.public, path, &[]).await;
     let station = json!({"code": "3175091001101", "kind": "home", "registered": 250});
     world.define("regions", &json!({"stations": [station]})).await;
-    let (_, second, kept) = file(&world, path, &[]).await;
+    let (_, second, kept) = download(&world.public, path, &[]).await;
     assert!(kept == before && index(&second) == index(&first), "no form has come in, and it says so");
     for option in [format!("min_index={}", world.node.index()), "consistency=linearizable".to_owned()] {
-        let (status, headers, bytes) = file(&world, &format!("{path}?{option}"), &[]).await;
+        let (status, headers, bytes) = download(&world.public, &format!("{path}?{option}"), &[]).await;
         assert_eq!((status, index(&headers)), (200, world.node.index()), "{option}");
         assert!(String::from_utf8(bytes).unwrap().contains("\r\n3175091001101,"), "{option}");
     }

@@ -1,16 +1,13 @@
 //! Signing in and out.
 
-use std::net::{IpAddr, Ipv4Addr};
 use std::sync::atomic::Ordering;
 
 use api_contract::limits::session_ms;
-use api_http::address::ClientAddress;
-use axum::Extension;
 use serde_json::json;
 use tally::account::Role;
 use tally::command::{Command, Item, Principal};
 
-use super::world::{PASSWORD, STATION, World, call, form, refused, tally, uuid};
+use super::world::{PASSWORD, STATION, World, call, form, from_address, refused, tally, uuid};
 
 #[tokio::test]
 async fn token_works_from_sign_in_until_sign_out() {
@@ -147,9 +144,7 @@ async fn wrong_credentials_all_get_the_same_401() {
 #[tokio::test]
 async fn five_failed_sign_ins_lock_account_for_one_address_only() {
     let world = World::new().await;
-    let from = |last: u8| {
-        world.officer.clone().layer(Extension(ClientAddress(IpAddr::V4(Ipv4Addr::new(10, 0, 0, last)))))
-    };
+    let from = |last: u8| from_address(&world.officer, [10, 0, 0, last]);
     let wrong = json!({"username": "petugas", "password": "salah"});
     let right = json!({"username": "petugas", "password": PASSWORD});
     for _ in 0..5 {

@@ -2,16 +2,15 @@
 //!
 //! The master data does not come from `tally::sample`: it goes through the routes, and its accounts have real passwords.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use api::Api;
 use api_http::address::ClientAddress;
 use api_reads::ports::Ports;
 use api_site::publisher::Publisher;
-use axum::Router;
 use axum::body::Body;
-use axum::http::{HeaderMap, Request};
+use axum::http::{HeaderMap, Request, Response};
+use axum::{Extension, Router};
 use http_body_util::BodyExt as _;
 use serde_json::{Value, json};
 use tally::command::Principal;
@@ -309,30 +308,37 @@ pub(crate) async fn raw(
     headers: &[(&str, &str)],
     body: Vec<u8>,
 ) -> Reply {
-    raw_from(router, None, method, path, headers, body).await
+    let (parts, body) =
+        router.clone().oneshot(request(method, path, headers, body)).await.unwrap().into_parts();
+    let text = String::from_utf8(body.collect().await.expect("a body").to_bytes().into()).expect("UTF-8");
+    let body = serde_json::from_str(&text).unwrap_or(Value::Null);
+    Reply { status: parts.status.as_u16(), headers: parts.headers, body, text }
 }
 
-/// Like `raw`, with the client address that the accept loop would set.
-pub(crate) async fn raw_from(
+/// Sends a GET and leaves the response body unread.
+pub(crate) async fn open(router: &Router, path: &str, headers: &[(&str, &str)]) -> Response<Body> {
+    router.clone().oneshot(request("GET", path, headers, Vec::new())).await.unwrap()
+}
+
+/// Sends a GET and returns the status, the headers and the whole body, which need not be text.
+pub(crate) async fn download(
     router: &Router,
-    address: Option<IpAddr>,
-    method: &str,
     path: &str,
     headers: &[(&str, &str)],
-    body: Vec<u8>,
-) -> Reply {
+) -> (u16, HeaderMap, Vec<u8>) {
+    let (parts, body) = open(router, path, headers).await.into_parts();
+    (parts.status.as_u16(), parts.headers, body.collect().await.expect("a body").to_bytes().into())
+}
+
+/// The router as the client at `address` reaches it.
+pub(crate) fn from_address(router: &Router, address: [u8; 4]) -> Router {
+    router.clone().layer(Extension(ClientAddress(address.into())))
+}
+
+fn request(method: &str, path: &str, headers: &[(&str, &str)], body: Vec<u8>) -> Request<Body> {
     let mut request = Request::builder().method(method).uri(path);
-    if let Some(address) = address {
-        request = request.extension(ClientAddress(address));
-    }
     for (name, value) in headers {
         request = request.header(*name, *value);
     }
-    let request = request.body(Body::from(body)).expect("a request");
-    let response = router.clone().oneshot(request).await.expect("an answer");
-    let (parts, body) = response.into_parts();
-    let bytes = body.collect().await.expect("a body").to_bytes();
-    let text = String::from_utf8(bytes.to_vec()).expect("UTF-8");
-    let body = serde_json::from_str(&text).unwrap_or(Value::Null);
-    Reply { status: parts.status.as_u16(), headers: parts.headers, body, text }
+    request.body(Body::from(body)).expect("a request")
 }

@@ -3,11 +3,10 @@
 use std::sync::atomic::Ordering;
 
 use api_reads::ports::SubmitError;
-use axum::http::Request;
 
 use super::signed_in;
 use crate::desk::browser::Browser;
-use crate::world::{PASSWORD, Reply, World, raw};
+use crate::world::{PASSWORD, Reply, World, download, raw};
 
 fn between<'t>(text: &'t str, from: &str, to: &str) -> &'t str {
     let start = text.find(from).unwrap_or_else(|| panic!("no {from} in {text}")) + from.len();
@@ -291,22 +290,13 @@ async fn reports_download_as_csv_xlsx_and_pdf() {
         assert_eq!(auditor.get(&format!("{path}&berkas=doc")).await.status, 400, "{path}");
         for (kind, start) in [("xlsx", &b"PK"[..]), ("pdf", b"%PDF")] {
             let cookie = format!("__Host-rakit={}", auditor.cookies["__Host-rakit"]);
-            let bytes = bytes(&world, &format!("{path}&berkas={kind}"), &cookie).await;
-            assert!(bytes.starts_with(start), "{path} {kind}");
+            let path = format!("{path}&berkas={kind}");
+            let (status, _, bytes) = download(&world.officer, &path, &[("cookie", &cookie)]).await;
+            assert!(status == 200 && bytes.starts_with(start), "{path}: {status}");
         }
     }
     let text = auditor.get("/meja/rekap?pemilihan=ppwp&berkas=csv").await.text;
     assert!(text.contains("31 DKI JAKARTA") && text.contains("Jumlah"), "{text}");
-}
-
-async fn bytes(world: &World, path: &str, cookie: &str) -> Vec<u8> {
-    use http_body_util::BodyExt as _;
-    use tower::ServiceExt as _;
-    let request = Request::builder().uri(path).header("cookie", cookie);
-    let request = request.body(axum::body::Body::empty()).unwrap();
-    let response = world.officer.clone().oneshot(request).await.unwrap();
-    assert_eq!(response.status(), 200, "{path}");
-    response.into_body().collect().await.unwrap().to_bytes().to_vec()
 }
 
 #[tokio::test]
