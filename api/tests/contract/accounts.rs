@@ -9,11 +9,6 @@ use tally::ids::LogTime;
 
 use super::world::{PASSWORD, Reply, STATION, World, call, form, from_address, refused, tally, uuid};
 
-/// A write with a fresh idempotency key.
-async fn write(world: &World, token: &str, method: &str, path: &str, body: Option<&Value>) -> Reply {
-    world.by(token, method, path, &[("idempotency-key", &uuid())], body).await
-}
-
 fn usernames(list: &Value) -> Vec<&str> {
     list.as_array().expect("a list").iter().map(|entry| entry["username"].as_str().expect("a name")).collect()
 }
@@ -21,7 +16,7 @@ fn usernames(list: &Value) -> Vec<&str> {
 async fn created(world: &World, by: &str, username: &str, role: &str, scope: &str) -> Reply {
     let token = world.token(by).await;
     let body = json!({"username": username, "role": role, "scope": scope});
-    write(world, &token, "POST", "/api/v1/accounts", Some(&body)).await
+    world.write(&token, "POST", "/api/v1/accounts", Some(&body)).await
 }
 
 async fn with_code(world: &World, username: &str, code: &str, key: Option<&str>) -> Reply {
@@ -79,7 +74,7 @@ async fn admin_manages_the_account_lifecycle() {
     refused(&created(&world, "admin", "kpps-1", "officer", STATION).await, 409, "invalid-state");
     refused(&created(&world, "petugas", "kpps-2", "officer", STATION).await, 403, "forbidden");
     let patch = async |username: &str, body: Value| {
-        write(&world, &admin, "PATCH", &format!("/api/v1/accounts/{username}"), Some(&body)).await
+        world.write(&admin, "PATCH", &format!("/api/v1/accounts/{username}"), Some(&body)).await
     };
     let patched = patch("kpps-1", json!({"role": "reviewer", "scope": "3175"})).await;
     assert_eq!(
@@ -89,10 +84,10 @@ async fn admin_manages_the_account_lifecycle() {
     );
     refused(&patch("tidak-ada", json!({"active": false})).await, 404, "not-found");
     refused(&patch("kpps-1", json!({})).await, 400, "bad-request");
-    let reset = write(&world, &admin, "POST", "/api/v1/accounts/kpps-1/reset", None).await;
+    let reset = world.write(&admin, "POST", "/api/v1/accounts/kpps-1/reset", None).await;
     let code = reset.body["code"].as_str().expect("a code").to_owned();
     let session = token(&with_code(&world, "kpps-1", &code, None).await);
-    let ended = write(&world, &admin, "DELETE", "/api/v1/accounts/kpps-1/sessions", None).await;
+    let ended = world.write(&admin, "DELETE", "/api/v1/accounts/kpps-1/sessions", None).await;
     assert_eq!(ended.status, 204, "{ended:?}");
     refused(&world.by(&session, "GET", "/api/v1/me", &[], None).await, 401, "unauthenticated");
     let off = patch("petugas", json!({"active": false})).await;
@@ -125,7 +120,7 @@ async fn admin_manages_only_accounts_in_scope() {
     let world = World::new().await;
     created(&world, "admin", "admin-jakarta", "admin", "31").await;
     let super_admin = world.token("admin").await;
-    let code = write(&world, &super_admin, "POST", "/api/v1/accounts/admin-jakarta/reset", None).await;
+    let code = world.write(&super_admin, "POST", "/api/v1/accounts/admin-jakarta/reset", None).await;
     let code = code.body["code"].as_str().expect("a code").to_owned();
     let admin = token(&with_code(&world, "admin-jakarta", &code, None).await);
     let listed = world.by(&admin, "GET", "/api/v1/accounts", &[], None).await;
@@ -136,7 +131,7 @@ async fn admin_manages_only_accounts_in_scope() {
     assert_eq!(prefixed.body["accounts"].as_array().expect("a list").len(), 1);
     for name in ["admin", "jauh", "pemantau"] {
         let path = format!("/api/v1/accounts/{name}/reset");
-        refused(&write(&world, &admin, "POST", &path, None).await, 403, "forbidden");
+        refused(&world.write(&admin, "POST", &path, None).await, 403, "forbidden");
     }
     let auditor = world.token("pemantau").await;
     let all = world.by(&auditor, "GET", "/api/v1/accounts?limit=3", &[], None).await;
@@ -147,7 +142,7 @@ async fn admin_manages_only_accounts_in_scope() {
         (remaining.body["accounts"].as_array().expect("a list").len(), &remaining.body["next"]),
         (6, &Value::Null)
     );
-    refused(&write(&world, &auditor, "POST", "/api/v1/accounts/petugas/reset", None).await, 403, "forbidden");
+    refused(&world.write(&auditor, "POST", "/api/v1/accounts/petugas/reset", None).await, 403, "forbidden");
 }
 
 #[tokio::test]
@@ -166,7 +161,7 @@ async fn totp_is_required_from_enrolment_until_removal() {
             .expect("a code")
     };
     let set =
-        async |method: &str, body: Value| write(&world, &admin, method, "/api/v1/me/totp", Some(&body)).await;
+        async |method: &str, body: Value| world.write(&admin, method, "/api/v1/me/totp", Some(&body)).await;
     let first = code(now());
     refused(&set("PUT", json!({"secret": offer.body["secret"], "totp": "000000"})).await, 403, "forbidden");
     assert_eq!(set("PUT", json!({"secret": offer.body["secret"], "totp": first})).await.status, 204);
@@ -193,8 +188,7 @@ async fn totp_is_required_from_enrolment_until_removal() {
 async fn password_change_invalidates_old_password_and_session() {
     let world = World::new().await;
     let petugas = world.token("petugas").await;
-    let change =
-        async |body: Value| write(&world, &petugas, "POST", "/api/v1/me/password", Some(&body)).await;
+    let change = async |body: Value| world.write(&petugas, "POST", "/api/v1/me/password", Some(&body)).await;
     refused(&change(json!({"current": PASSWORD, "password": "pendek"})).await, 400, "bad-request");
     refused(&change(json!({"current": "salah", "password": "kata sandi yang baru"})).await, 403, "forbidden");
     assert_eq!(change(json!({"current": PASSWORD, "password": "kata sandi yang baru"})).await.status, 204);

@@ -15,9 +15,7 @@ fn item(key: &str, station: &str, revision: u32, form: &Value) -> Value {
 }
 
 async fn send(world: &World, token: &str, items: &Value) -> Reply {
-    world
-        .by(token, "POST", "/api/v1/batches", &[("idempotency-key", &uuid())], Some(&json!({"items": items})))
-        .await
+    world.write(token, "POST", "/api/v1/batches", Some(&json!({"items": items}))).await
 }
 
 #[tokio::test]

@@ -26,7 +26,7 @@ async fn complain(world: &World, client: u8, text: &str) -> Reply {
 async fn answer(world: &World, token: &str, number: u32, verdict: &str) -> Reply {
     let path = format!("{PATH}/ppwp/{number}/answer");
     let body = json!({"verdict": verdict, "text": "angka sama dengan foto"});
-    world.by(token, "POST", &path, &[("idempotency-key", &uuid())], Some(&body)).await
+    world.write(token, "POST", &path, Some(&body)).await
 }
 
 #[tokio::test]

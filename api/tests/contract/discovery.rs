@@ -55,7 +55,6 @@ async fn search_rejects_invalid_query() {
 async fn flagged_and_held_forms_are_listed_page_by_page() {
     let world = World::new().await;
     let token = world.token("petugas").await;
-    let certifier = world.token("pengesah").await;
     assert_eq!(world.get("/api/v1/anomalies/ppwp/0").await.body, json!({"items": [], "next": null}));
     assert_eq!(world.put(&token, STATION, 0, &tally(&form())).await.status, 201);
     assert_eq!(world.put(&token, SECOND, 0, &tally(&misread(91))).await.status, 201);
@@ -68,7 +67,8 @@ async fn flagged_and_held_forms_are_listed_page_by_page() {
     );
     assert_eq!(items[0]["flags"][0]["rule"], "R07");
     assert!(items[0]["flags"][0]["message"].as_str().is_some_and(|text| text.len() > 10));
-    assert_eq!(world.step(&certifier, "holds", STATION, 1).await.status, 200);
+    let reason = json!({"reason": "diperiksa"});
+    assert_eq!(world.step("pengesah", "holds", STATION, 1, &reason).await.status, 200);
     let first = world.get("/api/v1/anomalies/ppwp/3175?limit=1").await;
     assert_eq!(
         (&first.body["items"][0]["station"], &first.body["items"][0]["flags"]),

@@ -2,27 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::world::{FAR, Reply, STATION, World, form, misread, refused, tally, uuid};
-
-async fn review(world: &World, username: &str, revision: u32, form: &Value) -> Reply {
-    review_with_key(world, username, revision, form, &uuid()).await
-}
-
-async fn review_with_key(world: &World, username: &str, revision: u32, form: &Value, key: &str) -> Reply {
-    let token = world.token(username).await;
-    let path = format!("/api/v1/tallies/ppwp/{STATION}/reviews");
-    let revision = format!("\"{revision}\"");
-    let headers = [("idempotency-key", key), ("if-match", revision.as_str())];
-    world.by(&token, "POST", &path, &headers, Some(&json!({"form": form}))).await
-}
-
-async fn step(world: &World, username: &str, step: &str, revision: u32, body: &Value) -> Reply {
-    let token = world.token(username).await;
-    let path = format!("/api/v1/tallies/ppwp/{STATION}/{step}");
-    let revision = format!("\"{revision}\"");
-    let headers = [("idempotency-key", &*uuid()), ("if-match", &revision)];
-    world.by(&token, "POST", &path, &headers, Some(body)).await
-}
+use super::world::{FAR, STATION, World, form, misread, refused, tally, uuid};
 
 async fn page(world: &World) -> Value {
     world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await.body
@@ -31,13 +11,13 @@ async fn page(world: &World) -> Value {
 #[tokio::test]
 async fn third_reading_settles_a_disputed_form() {
     let world = World::reported().await;
-    let same = review(&world, "pembaca", 1, &form()).await;
+    let same = world.review("pembaca", STATION, 1, &form()).await;
     assert_eq!(
         (same.status, &same.body["state"], &same.body["differences"]),
         (200, &json!("reviewed"), &json!([]))
     );
     assert_eq!(same.body["receipt"]["revision"], 1);
-    let other = review(&world, "pembaca-dua", 1, &misread(47)).await;
+    let other = world.review("pembaca-dua", STATION, 1, &misread(47)).await;
     assert_eq!(
         (&other.body["state"], &other.body["differences"]),
         (&json!("disputed"), &json!(["/votes/100025"]))
@@ -46,7 +26,7 @@ async fn third_reading_settles_a_disputed_form() {
     assert_eq!((&shown["state"], &shown["flags"][0]["rule"]), (&json!("disputed"), &json!("R18")));
     assert_eq!(shown["history"][2]["reading"]["votes"]["100025"], 47);
     assert_eq!(shown["history"][2]["form"]["votes"]["100025"], 41, "what stands is not what was read");
-    let third = review(&world, "pembaca-tiga", 1, &misread(47)).await;
+    let third = world.review("pembaca-tiga", STATION, 1, &misread(47)).await;
     assert_eq!(
         (&third.body["state"], &third.body["receipt"]["revision"]),
         (&json!("reviewed"), &json!(2)),
@@ -80,21 +60,23 @@ async fn invalid_reviews_get_documented_http_status() {
     refused(&world.by(&token, "POST", &path, &keyed, Some(&body)).await, 428, "precondition-required");
     let none = [("idempotency-key", key.as_str()), ("if-none-match", "*")];
     refused(&world.by(&token, "POST", &path, &none, Some(&body)).await, 400, "bad-request");
-    refused(&review(&world, "pembaca", 2, &form()).await, 412, "stale-revision");
-    refused(&review(&world, "petugas", 1, &form()).await, 403, "forbidden");
-    refused(&review(&world, "admin", 9, &form()).await, 412, "stale-revision");
+    refused(&world.review("pembaca", STATION, 2, &form()).await, 412, "stale-revision");
+    refused(&world.review("petugas", STATION, 1, &form()).await, 403, "forbidden");
+    refused(&world.review("admin", STATION, 9, &form()).await, 412, "stale-revision");
     let mut partial = form();
     partial["disabled"] = Value::Null;
-    refused(&review(&world, "pembaca", 1, &partial).await, 422, "invalid-form");
-    refused(&review(&world, "pembaca", 1, &json!({})).await, 400, "bad-request");
+    refused(&world.review("pembaca", STATION, 1, &partial).await, 422, "invalid-form");
+    refused(&world.review("pembaca", STATION, 1, &json!({})).await, 400, "bad-request");
     let unknown = format!("/api/v1/tallies/ppwp/{FAR}0/reviews");
     let headers = [("idempotency-key", key.as_str()), ("if-match", "\"1\"")];
     refused(&world.by(&token, "POST", &unknown, &headers, Some(&body)).await, 404, "not-found");
-    let first = review_with_key(&world, "pembaca", 1, &misread(47), &key).await;
-    let again = review_with_key(&world, "pembaca", 1, &misread(47), &key).await;
+    let review =
+        async |form: Value| world.by(&token, "POST", &path, &headers, Some(&json!({"form": form}))).await;
+    let first = review(misread(47)).await;
+    let again = review(misread(47)).await;
     assert_eq!((first.status, &first.body), (200, &again.body));
     assert_eq!(again.header("idempotent-replay"), "true");
-    refused(&review_with_key(&world, "pembaca", 1, &form(), &key).await, 422, "idempotency-mismatch");
+    refused(&review(form()).await, 422, "idempotency-mismatch");
 }
 
 #[tokio::test]
@@ -102,7 +84,7 @@ async fn author_cannot_review_own_form() {
     let world = World::new().await;
     let token = world.token("admin").await;
     world.put(&token, STATION, 0, &tally(&form())).await;
-    let refusal = review(&world, "admin", 1, &form()).await;
+    let refusal = world.review("admin", STATION, 1, &form()).await;
     refused(&refusal, 403, "forbidden");
     assert!(refusal.body["detail"].as_str().unwrap().contains("akun lain"), "{refusal:?}");
 }
@@ -111,19 +93,19 @@ async fn author_cannot_review_own_form() {
 async fn form_certified_by_district_can_be_certified_by_province() {
     let world = World::reported().await;
     let reason = json!({"reason": "rapat pleno"});
-    refused(&step(&world, "petugas", "certifications", 1, &reason).await, 403, "forbidden");
+    refused(&world.step("petugas", "certifications", STATION, 1, &reason).await, 403, "forbidden");
     let above = json!({"reason": "rapat pleno", "level": "nation"});
-    refused(&step(&world, "pengesah", "certifications", 1, &above).await, 403, "forbidden");
+    refused(&world.step("pengesah", "certifications", STATION, 1, &above).await, 403, "forbidden");
     let wrong = json!({"reason": "rapat pleno", "level": "village"});
-    refused(&step(&world, "pengesah", "certifications", 1, &wrong).await, 400, "bad-request");
+    refused(&world.step("pengesah", "certifications", STATION, 1, &wrong).await, 400, "bad-request");
     let district = json!({"reason": "rapat pleno", "level": "district"});
-    let certified = step(&world, "pengesah", "certifications", 1, &district).await;
+    let certified = world.step("pengesah", "certifications", STATION, 1, &district).await;
     assert_eq!((certified.status, &certified.body["state"]), (200, &json!("certified")), "{certified:?}");
     assert_eq!(page(&world).await["certified_level"], "district");
-    let again = step(&world, "pengesah", "certifications", 1, &district).await;
+    let again = world.step("pengesah", "certifications", STATION, 1, &district).await;
     refused(&again, 409, "invalid-state");
     assert_eq!((&again.body["state"], &again.body["current_revision"]), (&json!("certified"), &json!(1)));
-    assert_eq!(step(&world, "pengesah", "certifications", 1, &reason).await.status, 200);
+    assert_eq!(world.step("pengesah", "certifications", STATION, 1, &reason).await.status, 200);
     let shown = page(&world).await;
     assert_eq!(
         (&shown["certified_level"], &shown["history"][2]["level"]),
@@ -149,11 +131,11 @@ async fn large_correction_needs_approval_before_certification() {
     );
     assert_eq!(page(&world).await["approval_pending"], true);
     let reason = json!({"reason": "dicocokkan dengan foto"});
-    refused(&step(&world, "pengesah", "certifications", 2, &reason).await, 409, "invalid-state");
-    let approved = step(&world, "pengesah", "approvals", 2, &reason).await;
+    refused(&world.step("pengesah", "certifications", STATION, 2, &reason).await, 409, "invalid-state");
+    let approved = world.step("pengesah", "approvals", STATION, 2, &reason).await;
     assert_eq!((approved.status, &approved.body["state"]), (200, &json!("reported")), "{approved:?}");
-    refused(&step(&world, "pengesah", "approvals", 2, &reason).await, 409, "invalid-state");
-    assert_eq!(step(&world, "pengesah", "certifications", 2, &reason).await.status, 200);
+    refused(&world.step("pengesah", "approvals", STATION, 2, &reason).await, 409, "invalid-state");
+    assert_eq!(world.step("pengesah", "certifications", STATION, 2, &reason).await.status, 200);
     let kinds = page(&world).await["history"]
         .as_array()
         .unwrap()

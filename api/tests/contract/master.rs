@@ -121,15 +121,10 @@ async fn malformed_master_data_is_400() {
 async fn master_data_on_officer_listener_needs_super_admin() {
     let world = World::new().await;
     let body = json!({"regions": [{"code": "33", "name": "JAWA TENGAH"}]});
-    let headers = [("idempotency-key", &*uuid())];
     let officer = world.token("petugas").await;
-    refused(
-        &world.by(&officer, "POST", "/api/v1/master/regions", &headers, Some(&body)).await,
-        403,
-        "forbidden",
-    );
+    refused(&world.write(&officer, "POST", "/api/v1/master/regions", Some(&body)).await, 403, "forbidden");
     let admin = world.token("admin").await;
-    let reply = world.by(&admin, "POST", "/api/v1/master/regions", &headers, Some(&body)).await;
+    let reply = world.write(&admin, "POST", "/api/v1/master/regions", Some(&body)).await;
     assert_eq!((reply.status, &reply.body["created"]), (200, &json!(1)), "{reply:?}");
 }
 

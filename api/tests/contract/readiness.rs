@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::world::{FAR, PASSWORD, World, call, uuid};
+use super::world::{FAR, PASSWORD, World, call};
 
 async fn world_without_officer_for_far() -> World {
     let world = World::new().await;
@@ -18,10 +18,7 @@ async fn world_without_officer_for_far() -> World {
 async fn disable(world: &World, name: &str) {
     let (admin, path, off) =
         (world.token("admin").await, format!("/api/v1/accounts/{name}"), json!({"active": false}));
-    assert_eq!(
-        world.by(&admin, "PATCH", &path, &[("idempotency-key", &uuid())], Some(&off)).await.status,
-        200
-    );
+    assert_eq!(world.write(&admin, "PATCH", &path, Some(&off)).await.status, 200);
 }
 
 async fn coverage(world: &World) -> Value {
@@ -39,9 +36,7 @@ async fn coverage_counts_stations_across_pages() {
             (1..=800).map(|number| json!({"code": format!("{village}{number:03}"), "kind": "home"}));
         let body =
             json!({"regions": [{"code": village, "name": "DESA"}], "stations": stations.collect::<Vec<_>>()});
-        let reply = world
-            .by(&admin, "POST", "/api/v1/master/regions", &[("idempotency-key", &uuid())], Some(&body))
-            .await;
+        let reply = world.write(&admin, "POST", "/api/v1/master/regions", Some(&body)).await;
         assert_eq!(reply.status, 200, "{reply:?}");
     }
     let after = coverage(&world).await;
@@ -68,7 +63,7 @@ async fn coverage_follows_an_officer_from_no_account_to_a_spent_code() {
     assert_eq!(call(&world.officer, "POST", "/api/v1/session", &[], Some(&body)).await.status, 201);
     assert!(!lists("not_signed_in", "baru").await && !lists("locked_out", "baru").await);
     let (admin, path) = (world.token("admin").await, "/api/v1/accounts/baru/sessions");
-    assert_eq!(world.by(&admin, "DELETE", path, &[("idempotency-key", &uuid())], None).await.status, 204);
+    assert_eq!(world.write(&admin, "DELETE", path, None).await.status, 204);
     assert!(!lists("not_signed_in", "baru").await && lists("locked_out", "baru").await);
 
     disable(&world, "baru").await;
@@ -87,8 +82,7 @@ async fn coverage_lists_a_certifier_until_a_password_is_chosen() {
     let session = call(&world.officer, "POST", "/api/v1/session", &[], Some(&body)).await;
     assert_eq!(listed().await, json!(["baru"]), "the session of a code ends after one idle day");
     let (token, body) = (session.body["token"].as_str().unwrap(), json!({"password": PASSWORD}));
-    let reply =
-        world.by(token, "POST", "/api/v1/me/password", &[("idempotency-key", &uuid())], Some(&body)).await;
+    let reply = world.write(token, "POST", "/api/v1/me/password", Some(&body)).await;
     assert_eq!(reply.status, 204, "{reply:?}");
     assert_eq!(listed().await, json!([]));
 }

@@ -7,7 +7,7 @@ use serde_json::json;
 use tally::account::Role;
 use tally::command::{Command, Item, Principal};
 
-use super::world::{PASSWORD, STATION, World, call, form, from_address, refused, tally, uuid};
+use super::world::{PASSWORD, STATION, World, call, form, from_address, refused, tally};
 
 #[tokio::test]
 async fn token_works_from_sign_in_until_sign_out() {
@@ -21,7 +21,7 @@ async fn token_works_from_sign_in_until_sign_out() {
     let me = world.by(token, "GET", "/api/v1/me", &[], None).await;
     assert_eq!((me.status, &me.body), (200, &opened.body["account"]));
     refused(&world.by(token, "DELETE", "/api/v1/session", &[], None).await, 400, "bad-request");
-    let closed = world.by(token, "DELETE", "/api/v1/session", &[("idempotency-key", &uuid())], None).await;
+    let closed = world.write(token, "DELETE", "/api/v1/session", None).await;
     assert_eq!(closed.status, 204, "{closed:?}");
     refused(&world.by(token, "GET", "/api/v1/me", &[], None).await, 401, "unauthenticated");
 }
@@ -39,8 +39,7 @@ async fn session_expires_after_its_lifetime() {
 pub(crate) async fn new_account(world: &World, role: &str, scope: &str) -> (serde_json::Value, String) {
     let (admin, body) =
         (world.token("admin").await, json!({"username": "baru", "role": role, "scope": scope}));
-    let made =
-        world.by(&admin, "POST", "/api/v1/accounts", &[("idempotency-key", &uuid())], Some(&body)).await;
+    let made = world.write(&admin, "POST", "/api/v1/accounts", Some(&body)).await;
     let code = made.body["code"].as_str().unwrap_or_else(|| panic!("{made:?}")).to_owned();
     (json!({"username": "baru", "code": code}), code)
 }
@@ -51,9 +50,7 @@ async fn officer_who_practised_eight_days_before_reports_after_the_rehearsal() {
     let amend = async |action: &str| {
         let (admin, body) =
             (world.token("admin").await, json!({"reason": "uji", "amendments": [{"action": action}]}));
-        let reply = world
-            .by(&admin, "POST", "/api/v1/master/amendments", &[("idempotency-key", &uuid())], Some(&body))
-            .await;
+        let reply = world.write(&admin, "POST", "/api/v1/master/amendments", Some(&body)).await;
         assert_eq!(reply.status, 200, "{reply:?}");
         reply.body["changed"] != 0
     };
@@ -110,7 +107,7 @@ async fn spent_code_returns_the_session_only_with_its_cookie_and_until_sign_out(
     );
     assert_eq!(ask(cookie, &card).await.body, opened.body);
     let token = opened.body["token"].as_str().expect("a token");
-    world.by(token, "DELETE", "/api/v1/session", &[("idempotency-key", &uuid())], None).await;
+    world.write(token, "DELETE", "/api/v1/session", None).await;
     refused(&ask(cookie, &card).await, 401, "unauthenticated");
 }
 
@@ -228,7 +225,7 @@ async fn node_without_leader_contact_refuses_ended_session() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     world.node.lag();
-    let ended = world.by(&token, "DELETE", "/api/v1/session", &[("idempotency-key", &uuid())], None).await;
+    let ended = world.write(&token, "DELETE", "/api/v1/session", None).await;
     assert_eq!(ended.status, 204, "{ended:?}");
     let me = async || world.by(&token, "GET", "/api/v1/me?consistency=local", &[], None).await;
     assert_eq!(me().await.status, 200, "a node that lags by a moment does not know it yet");

@@ -37,8 +37,7 @@ impl Network {
     }
 
     async fn as_admin(&self, path: &str, body: &Value) -> Reply {
-        let reply =
-            self.world.by(&self.admin, "POST", path, &[("idempotency-key", &uuid())], Some(body)).await;
+        let reply = self.world.write(&self.admin, "POST", path, Some(body)).await;
         assert!(reply.status < 300, "{reply:?}");
         reply
     }

@@ -154,21 +154,20 @@ async fn wrong_revision_is_412_with_current_revision() {
 
 #[tokio::test]
 async fn invalid_request_to_hold_or_release_a_form_is_refused() {
-    let world = World::new().await;
-    let (officer, certifier) = (world.token("petugas").await, world.token("pengesah").await);
-    world.put(&officer, STATION, 0, &tally(&form())).await;
-    refused(&world.step(&officer, "holds", STATION, 1).await, 403, "forbidden");
-    let early = world.step(&certifier, "releases", STATION, 1).await;
+    let world = World::reported().await;
+    let reason = json!({"reason": "diperiksa"});
+    refused(&world.step("petugas", "holds", STATION, 1, &reason).await, 403, "forbidden");
+    let early = world.step("pengesah", "releases", STATION, 1, &reason).await;
     refused(&early, 409, "invalid-state");
     assert_eq!((&early.body["state"], &early.body["current_revision"]), (&json!("reported"), &json!(1)));
-    let held = world.step(&certifier, "holds", STATION, 1).await;
+    let held = world.step("pengesah", "holds", STATION, 1, &reason).await;
     assert_eq!((held.status, &held.body["state"]), (200, &json!("held")), "{held:?}");
     assert_eq!(held.body.as_object().expect("an object").len(), 2);
-    refused(&world.step(&certifier, "releases", STATION, 2).await, 412, "stale-revision");
-    refused(&world.step(&certifier, "holds", FAR, 1).await, 403, "forbidden");
-    let absent = world.step(&certifier, "holds", SECOND, 1).await;
+    refused(&world.step("pengesah", "releases", STATION, 2, &reason).await, 412, "stale-revision");
+    refused(&world.step("pengesah", "holds", FAR, 1, &reason).await, 403, "forbidden");
+    let absent = world.step("pengesah", "holds", SECOND, 1, &reason).await;
     refused(&absent, 412, "stale-revision");
-    let released = world.step(&certifier, "releases", STATION, 1).await;
+    let released = world.step("pengesah", "releases", STATION, 1, &reason).await;
     assert_eq!((released.status, &released.body["state"]), (200, &json!("reported")));
     let page = world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await;
     let kinds: Vec<&str> = page.body["history"]

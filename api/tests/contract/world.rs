@@ -243,6 +243,11 @@ impl World {
         call(&self.officer, method, path, &all, body).await
     }
 
+    /// Like [`Self::by`], with a fresh idempotency key as the only header.
+    pub(crate) async fn write(&self, token: &str, method: &str, path: &str, body: Option<&Value>) -> Reply {
+        self.by(token, method, path, &[("idempotency-key", &uuid())], body).await
+    }
+
     /// Sends a PUT with a fresh idempotency key. It is the station's first report if `revision` is 0, and a correction
     /// otherwise.
     pub(crate) async fn put(&self, token: &str, station: &str, revision: u32, body: &Value) -> Reply {
@@ -263,12 +268,23 @@ impl World {
         self.by(token, "PUT", &path, &[("idempotency-key", key), condition], Some(body)).await
     }
 
-    /// Puts a form on hold or releases it, using a fresh idempotency key.
-    pub(crate) async fn step(&self, token: &str, step: &str, station: &str, revision: u32) -> Reply {
+    /// Posts a workflow step, such as `reviews` or `holds`, for a revision of a station's form.
+    pub(crate) async fn step(
+        &self,
+        user: &str,
+        step: &str,
+        station: &str,
+        revision: u32,
+        body: &Value,
+    ) -> Reply {
         let path = format!("/api/v1/tallies/ppwp/{station}/{step}");
-        let revision = format!("\"{revision}\"");
-        let headers = [("idempotency-key", &*uuid()), ("if-match", &revision)];
-        self.by(token, "POST", &path, &headers, Some(&json!({"reason": "diperiksa"}))).await
+        let headers = [("idempotency-key", &*uuid()), ("if-match", &format!("\"{revision}\""))];
+        self.by(&self.token(user).await, "POST", &path, &headers, Some(body)).await
+    }
+
+    /// Submits a second reading.
+    pub(crate) async fn review(&self, user: &str, station: &str, revision: u32, form: &Value) -> Reply {
+        self.step(user, "reviews", station, revision, &json!({"form": form})).await
     }
 
     /// Builds the search index, as a node does at startup.

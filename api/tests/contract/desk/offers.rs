@@ -33,9 +33,7 @@ async fn reviewer_is_not_offered_reviewed_or_out_of_scope_forms() {
     assert!(home.contains("DKI JAKARTA") && !home.contains("Tidak sesuai"), "{home}");
     assert!(home.contains(&format!("{STATION}/baca\">Buka formulir berikutnya")), "{home}");
 
-    let (path, key) = (format!("/api/v1/tallies/ppwp/{STATION}/reviews"), uuid());
-    let (headers, body) = ([("if-match", "\"1\""), ("idempotency-key", &key)], json!({"form": misread(47)}));
-    assert!(world.by(&world.token("pembaca").await, "POST", &path, &headers, Some(&body)).await.status < 300);
+    assert!(world.review("pembaca", STATION, 1, &misread(47)).await.status < 300);
     let home = reader.get("/meja/").await.text;
     assert!(home.contains(&format!("{SECOND}/baca\">Buka")) && !home.contains("Tidak sesuai"), "{home}");
     for station in [STATION, FAR] {
@@ -57,14 +55,13 @@ async fn reviewer_is_not_offered_reviewed_or_out_of_scope_forms() {
 #[tokio::test]
 async fn certifier_is_offered_only_certifications_that_would_succeed() {
     let world = reported().await;
-    let (path, key) = (format!("/api/v1/tallies/ppwp/{STATION}/reviews"), uuid());
-    let (headers, body) = ([("if-match", "\"1\""), ("idempotency-key", &key)], json!({"form": form()}));
-    assert!(world.by(&world.token("pembaca").await, "POST", &path, &headers, Some(&body)).await.status < 300);
+    assert!(world.review("pembaca", STATION, 1, &form()).await.status < 300);
     let (mut certifier, path) =
         (signed_in(&world, "pengesah").await, format!("/meja/formulir/ppwp/{STATION}"));
     let page = certifier.get(&path).await.text;
     assert!(page.contains("value=\"province\"") && !page.contains("value=\"nation\""), "{page}");
-    assert!(world.step(&world.token("pengesah").await, "certifications", STATION, 1).await.status < 300);
+    let reason = json!({"reason": "diperiksa"});
+    assert!(world.step("pengesah", "certifications", STATION, 1, &reason).await.status < 300);
     assert!(!certifier.get(&path).await.text.contains("certifications"));
     assert!(!certifier.get("/meja/sahkan?keadaan=certified").await.text.contains(STATION));
     let page = signed_in(&world, "admin").await.get(&path).await.text;

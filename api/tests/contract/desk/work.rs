@@ -143,8 +143,7 @@ async fn review_input_is_kept_when_the_session_ends() {
     let path = format!("/meja/formulir/ppwp/{STATION}/baca");
     let open = reader.get(&path).await;
     let token = reader.cookies["__Host-rakit"].clone();
-    let key = ("idempotency-key", crate::world::uuid());
-    assert_eq!(world.by(&token, "DELETE", "/api/v1/session", &[(key.0, &key.1)], None).await.status, 204);
+    assert_eq!(world.write(&token, "DELETE", "/api/v1/session", None).await.status, 204);
     let boxes = boxes(&form());
     let fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
     let over = reader.answer(&open, (&path, "revisi"), &fields).await;
@@ -178,10 +177,7 @@ async fn certifier_can_certify_forms_in_bulk() {
     assert_eq!(released.status, 303);
 
     for station in [STATION, SECOND] {
-        let reviewer = world.token("pembaca").await;
-        let path = format!("/api/v1/tallies/ppwp/{station}/reviews");
-        let headers = [("idempotency-key", &*crate::world::uuid()), ("if-match", "\"1\"")];
-        let reply = world.by(&reviewer, "POST", &path, &headers, Some(&json!({"form": form()}))).await;
+        let reply = world.review("pembaca", station, 1, &form()).await;
         assert_eq!(reply.body["state"], "reviewed", "{reply:?}");
     }
     let list = "/meja/sahkan?pemilihan=ppwp&wilayah=31";
