@@ -92,8 +92,7 @@ async fn admin_manages_the_account_lifecycle() {
     refused(&world.by(&session, "GET", "/api/v1/me", &[], None).await, 401, "unauthenticated");
     let off = patch("petugas", json!({"active": false})).await;
     assert_eq!((off.status, &off.body["active"]), (200, &json!(false)));
-    let body = json!({"username": "petugas", "password": PASSWORD});
-    refused(&call(&world.officer, "POST", "/api/v1/session", &[], Some(&body)).await, 401, "unauthenticated");
+    refused(&world.sign_in("petugas", PASSWORD).await, 401, "unauthenticated");
     let last = patch("admin", json!({"active": false})).await;
     refused(&last, 400, "bad-request");
     assert!(last.text.contains("terakhir"), "{last:?}");
@@ -193,12 +192,8 @@ async fn password_change_invalidates_old_password_and_session() {
     refused(&change(json!({"current": "salah", "password": "kata sandi yang baru"})).await, 403, "forbidden");
     assert_eq!(change(json!({"current": PASSWORD, "password": "kata sandi yang baru"})).await.status, 204);
     refused(&world.by(&petugas, "GET", "/api/v1/me", &[], None).await, 401, "unauthenticated");
-    let sign_in = async |password: &str| {
-        let body = json!({"username": "petugas", "password": password});
-        call(&world.officer, "POST", "/api/v1/session", &[], Some(&body)).await
-    };
-    refused(&sign_in(PASSWORD).await, 401, "unauthenticated");
-    assert_eq!(sign_in("kata sandi yang baru").await.status, 201);
+    refused(&world.sign_in("petugas", PASSWORD).await, 401, "unauthenticated");
+    assert_eq!(world.sign_in("petugas", "kata sandi yang baru").await.status, 201);
 }
 
 #[tokio::test]
@@ -209,8 +204,7 @@ async fn retried_account_change_replays_first_response() {
     let body = json!({"current": PASSWORD, "password": "kata sandi yang baru"});
     let ask = async |token: &str| world.by(token, "POST", "/api/v1/me/password", &headers, Some(&body)).await;
     assert_eq!(ask(&world.token("petugas").await).await.status, 204);
-    let new = json!({"username": "petugas", "password": "kata sandi yang baru"});
-    let signed_in = call(&world.officer, "POST", "/api/v1/session", &[], Some(&new)).await;
+    let signed_in = world.sign_in("petugas", "kata sandi yang baru").await;
     let again = ask(&token(&signed_in)).await;
     assert_eq!((again.status, again.header("idempotent-replay")), (204, "true"), "{again:?}");
 

@@ -13,7 +13,7 @@ use http::request::Builder;
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
-use super::world::{PASSWORD_HASH, World, raw};
+use super::world::{World, raw};
 
 const LISTENERS: [Listener; 3] = [Listener::Public, Listener::Officer, Listener::Ops];
 
@@ -127,10 +127,8 @@ async fn country_of_the_examples() -> World {
     for (kind, call) in [("regions", OfficerCall::DefineRegions), ("contests", OfficerCall::DefineContests)] {
         world.define(kind, &serde_json::from_str(call.route().body.unwrap().example).unwrap()).await;
     }
-    let accounts = [("admin", "super_admin"), ("gerbang", "sms_gateway")].map(
-        |(name, role)| json!({"username": name, "password_hash": PASSWORD_HASH, "role": role, "scope": "0"}),
-    );
-    world.define("accounts", &json!({"accounts": accounts})).await;
+    world.add_account("admin", "super_admin", "0").await;
+    world.add_account("gerbang", "sms_gateway", "0").await;
     world
 }
 

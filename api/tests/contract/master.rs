@@ -136,12 +136,11 @@ async fn reloading_same_plain_password_leaves_account_unchanged() {
     let body = json!({"accounts": [account]});
     assert_eq!(world.define("accounts", &body).await.body["created"], 1);
     assert_eq!(world.define("accounts", &body).await.body["unchanged"], 1);
-    let sign_in = json!({"username": "baru", "password": "rahasia"});
-    let reply = call(&world.officer, "POST", "/api/v1/session", &[], Some(&sign_in)).await;
+    let reply = world.sign_in("baru", "rahasia").await;
     assert_eq!((reply.status, &reply.body["account"]["scope"]), (201, &json!("3175091001087")));
     let closed = json!({"accounts": [{"username": "baru", "password": "rahasia", "role": "officer", "scope": "3175091001087", "active": false}]});
     assert_eq!(world.define("accounts", &closed).await.body["changed"], 1);
-    let reply = call(&world.officer, "POST", "/api/v1/session", &[], Some(&sign_in)).await;
+    let reply = world.sign_in("baru", "rahasia").await;
     refused(&reply, 401, "unauthenticated");
 }
 

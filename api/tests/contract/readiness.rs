@@ -55,12 +55,11 @@ async fn coverage_follows_an_officer_from_no_account_to_a_spent_code() {
     let lacking = async || coverage(&world).await["without_account"]["count"].as_u64().unwrap();
     let before = lacking().await;
     assert!(lists("without_account", FAR).await);
-    let (_, code) = super::sessions::new_account(&world, "officer", FAR).await;
+    let (card, _) = super::sessions::new_account(&world, "officer", FAR).await;
     assert_eq!(lacking().await, before - 1);
     assert!(lists("not_signed_in", "baru").await);
 
-    let body = json!({"username": "baru", "code": code});
-    assert_eq!(call(&world.officer, "POST", "/api/v1/session", &[], Some(&body)).await.status, 201);
+    assert_eq!(call(&world.officer, "POST", "/api/v1/session", &[], Some(&card)).await.status, 201);
     assert!(!lists("not_signed_in", "baru").await && !lists("locked_out", "baru").await);
     let (admin, path) = (world.token("admin").await, "/api/v1/accounts/baru/sessions");
     assert_eq!(world.write(&admin, "DELETE", path, None).await.status, 204);
@@ -76,10 +75,9 @@ async fn coverage_lists_a_certifier_until_a_password_is_chosen() {
     let world = World::new().await;
     let listed = async || coverage(&world).await["without_password"]["examples"].clone();
     assert_eq!(listed().await, json!([]));
-    let (_, code) = super::sessions::new_account(&world, "certifier", "31").await;
+    let (card, _) = super::sessions::new_account(&world, "certifier", "31").await;
     assert_eq!(listed().await, json!(["baru"]));
-    let body = json!({"username": "baru", "code": code});
-    let session = call(&world.officer, "POST", "/api/v1/session", &[], Some(&body)).await;
+    let session = call(&world.officer, "POST", "/api/v1/session", &[], Some(&card)).await;
     assert_eq!(listed().await, json!(["baru"]), "the session of a code ends after one idle day");
     let (token, body) = (session.body["token"].as_str().unwrap(), json!({"password": PASSWORD}));
     let reply = world.write(token, "POST", "/api/v1/me/password", Some(&body)).await;

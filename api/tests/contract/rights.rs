@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
-use super::world::{FAR, STATION, World, call, form, tally, uuid};
+use super::world::{FAR, STATION, World, account, call, form, tally, uuid};
 
 /// Each role, with the username of a test account that has this role.
 const ROLES: [(&str, &str); 7] = [
@@ -244,7 +244,6 @@ async fn ask(
 async fn country() -> World {
     let world = World::new().await;
     world.read_names().await;
-    let account = |username: &str, role: &str, scope: &str| json!({"username": username, "password_hash": super::world::PASSWORD_HASH, "role": role, "scope": scope});
     let accounts = [account("admin-jakarta", "admin", "31"), account("gerbang", "sms_gateway", "31")];
     world.define("accounts", &json!({"accounts": accounts})).await;
     world

@@ -12,8 +12,7 @@ use super::world::{PASSWORD, STATION, World, call, form, from_address, refused, 
 #[tokio::test]
 async fn token_works_from_sign_in_until_sign_out() {
     let world = World::new().await;
-    let body = json!({"username": "petugas", "password": PASSWORD});
-    let opened = call(&world.officer, "POST", "/api/v1/session", &[], Some(&body)).await;
+    let opened = world.sign_in("petugas", PASSWORD).await;
     assert_eq!(opened.status, 201, "{opened:?}");
     assert_eq!(opened.body["account"], json!({"username": "petugas", "role": "officer", "scope": "3175"}));
     assert_eq!(opened.body["expires_at"], "2024-05-14T08:40:00.000Z");
@@ -162,16 +161,13 @@ async fn abandoned_sign_ins_count_as_failures() {
     // sign-in midway.
     let account = |name| json!({"username": name, "password": PASSWORD, "role": "officer", "scope": "31"});
     world.define("accounts", &json!({"accounts": [account("lambat"), account("lain")]})).await;
-    let wrong = json!({"username": "lambat", "password": "salah"});
-    let right = json!({"username": "lambat", "password": PASSWORD});
     for _ in 0..5 {
-        let mut left = Box::pin(call(&world.officer, "POST", "/api/v1/session", &[], Some(&wrong)));
+        let mut left = Box::pin(world.sign_in("lambat", "salah"));
         assert!(futures_util::poll!(&mut left).is_pending(), "a hash takes its time");
     }
     // The node hashes one password at a time, so this sign-in finishes after all the abandoned ones.
-    let other = json!({"username": "lain", "password": PASSWORD});
-    assert_eq!(call(&world.officer, "POST", "/api/v1/session", &[], Some(&other)).await.status, 201);
-    let closed = call(&world.officer, "POST", "/api/v1/session", &[], Some(&right)).await;
+    assert_eq!(world.sign_in("lain", PASSWORD).await.status, 201);
+    let closed = world.sign_in("lambat", PASSWORD).await;
     refused(&closed, 429, "too-many-requests");
 }
 

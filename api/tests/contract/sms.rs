@@ -9,9 +9,7 @@ use tally::calendar::Day;
 use tally::ids::{AccountId, LogTime, RequestKey};
 use tally::sample;
 
-use super::world::{
-    FAR, PASSWORD_HASH, Reply, SECOND, STATION, World, call, contest, form, misread, refused, tally, uuid,
-};
+use super::world::{FAR, Reply, SECOND, STATION, World, call, contest, form, misread, refused, tally, uuid};
 
 /// A test node with an SMS gateway account for Jakarta, and an officer account
 /// for one station.
@@ -25,11 +23,7 @@ struct Network {
 
 impl Network {
     async fn new() -> Self {
-        let world = World::new().await;
-        let settings = api::ApiSettings { sms_numbers: vec!["+628110000001".into()], ..Default::default() };
-        let world = World::with_settings(world.node, settings);
-        let account = json!({"username": "gerbang", "password_hash": PASSWORD_HASH, "role": "sms_gateway", "scope": "31"});
-        world.define("accounts", &json!({"accounts": [account]})).await;
+        let world = World::with_sms("31").await;
         let (gateway, admin) = (world.token("gerbang").await, world.token("admin").await);
         let mut network = Self { world, gateway, admin, code: String::new() };
         network.code = network.officer("kpps", STATION).await;
@@ -51,7 +45,11 @@ impl Network {
     }
 
     async fn send<T: serde::Serialize>(&self, parts: &[T]) -> Reply {
-        self.world.by(&self.gateway, "POST", "/api/v1/sms", &[], Some(&json!({"parts": parts}))).await
+        self.post(&[], &json!({"parts": parts})).await
+    }
+
+    async fn post(&self, headers: &[(&str, &str)], body: &Value) -> Reply {
+        self.world.by(&self.gateway, "POST", "/api/v1/sms", headers, Some(body)).await
     }
 
     async fn typed(&self, rest: &str) -> Value {
@@ -272,10 +270,7 @@ async fn wrong_sms_codes_are_rate_limited_per_sender_and_per_account() {
     let wrong = sms::secret::printed_code(account, &[0; 32]).unwrap();
     let send = async |sender: &str, code: &str| {
         let body = json!({"parts": [format!("{code} 1 2 3 4 10")]});
-        network
-            .world
-            .by(&network.gateway, "POST", "/api/v1/sms", &[("sms-sender", sender)], Some(&body))
-            .await
+        network.post(&[("sms-sender", sender)], &body).await
     };
     for _ in 0..10 {
         assert_eq!(send("stranger", &wrong).await.body["cause"], "code");
@@ -305,12 +300,11 @@ async fn rehearsal_form_arriving_after_rehearsal_ends_is_refused() {
     assert_eq!(network.send(&packed).await.body["cause"], "rehearsal");
     let typed = async |sent_at: Value| {
         let body = json!({"parts": [format!("{} 1 2 3 4 10", network.code)], "sent_at": sent_at});
-        world.by(&network.gateway, "POST", "/api/v1/sms", &[], Some(&body)).await.body
+        network.post(&[], &body).await.body
     };
     assert_eq!(typed(earlier.into()).await["cause"], "rehearsal");
     let body = json!({"parts": [format!("{} 1 2 3 4 10", network.code)]});
-    let waited =
-        world.by(&network.gateway, "POST", "/api/v1/sms", &[("sms-waited-ms", "60000")], Some(&body)).await;
+    let waited = network.post(&[("sms-waited-ms", "60000")], &body).await;
     assert_eq!(waited.body["cause"], "rehearsal");
     assert_eq!(typed(ended_at).await["receipt"]["revision"], 1);
 }
@@ -325,7 +319,7 @@ async fn typed_form_before_polling_day_is_rejected() {
         [("2024-02-13T23:59:59+07:00", "rejected"), ("2024-02-14T00:00:00+07:00", "accepted")]
     {
         let body = json!({"parts": [format!("{} gub 1 2 3 4 10", network.code)], "sent_at": sent_at});
-        let reply = network.world.by(&network.gateway, "POST", "/api/v1/sms", &[], Some(&body)).await;
+        let reply = network.post(&[], &body).await;
         assert_eq!(reply.body["outcome"], outcome, "{reply:?}");
     }
 }
@@ -353,9 +347,7 @@ async fn gateway_status_is_visible_in_metrics_and_to_admins() {
     );
     let metrics = call(&world.ops, "GET", "/metrics", &[], None).await.text;
     assert!(metrics.contains("rakit_sms_waiting{gateway=\"gerbang\"} 7\n"), "{metrics}");
-    let account =
-        json!({"username": "admin-bogor", "password_hash": PASSWORD_HASH, "role": "admin", "scope": "3201"});
-    world.define("accounts", &json!({"accounts": [account]})).await;
+    world.add_account("admin-bogor", "admin", "3201").await;
     for (name, visible) in [("admin", 3), ("pemantau", 3), ("admin-bogor", 1)] {
         let list = world.by(&world.token(name).await, "GET", "/api/v1/sms/gateways", &[], None).await.body;
         assert_eq!(list["gateways"][0]["report"]["rejections"].as_array().unwrap().len(), visible, "{name}");

@@ -23,6 +23,7 @@ use super::node::ModelNode;
 pub(crate) const STATION: &str = "3175091001087";
 pub(crate) const SECOND: &str = "3175091001100";
 pub(crate) const FAR: &str = "3201011001001";
+pub(crate) const SMS_NUMBER: &str = "+628110000001";
 pub(crate) const PASSWORD: &str = "kata sandi yang panjang";
 /// The hash of [`PASSWORD`] at the lowest hashing cost. At the node's normal cost, sign-ins would dominate the run time
 /// of these tests.
@@ -120,6 +121,11 @@ pub(crate) fn contest(id: &str, region: &str) -> Value {
     })
 }
 
+/// An account with [`PASSWORD`], for master data.
+pub(crate) fn account(username: &str, role: &str, scope: &str) -> Value {
+    json!({"username": username, "password_hash": PASSWORD_HASH, "role": role, "scope": scope})
+}
+
 impl World {
     /// A newly initialised cluster without master data.
     pub(crate) fn founded() -> Self {
@@ -180,7 +186,6 @@ impl World {
         world.define("regions", &regions).await;
         let contests = json!({"contests": [contest("ppwp", "0"), contest("pdpr-3201", "3201")]});
         world.define("contests", &contests).await;
-        let account = |username: &str, role: &str, scope: &str| json!({"username": username, "password_hash": PASSWORD_HASH, "role": role, "scope": scope});
         let accounts = json!({"accounts": [
             account("admin", "super_admin", "0"), account("petugas", "officer", "3175"),
             account("jauh", "officer", "3201"), account("pengesah", "certifier", "31"),
@@ -194,6 +199,14 @@ impl World {
     /// A test node with the sample country, where `STATION` has reported a form that breaks no rule.
     pub(crate) async fn reported() -> Self {
         Self::with_forms(&[(STATION, form())]).await
+    }
+
+    /// A test node with the sample country and SMS, whose gateway `gerbang` has this scope.
+    pub(crate) async fn with_sms(scope: &str) -> Self {
+        let settings = api::ApiSettings { sms_numbers: vec![SMS_NUMBER.into()], ..Default::default() };
+        let world = Self::with_settings(Self::new().await.node, settings);
+        world.add_account("gerbang", "sms_gateway", scope).await;
+        world
     }
 
     /// A test node with the sample country and two forms. The form of `STATION` breaks no rule, and the form of
@@ -220,10 +233,18 @@ impl World {
         reply
     }
 
+    pub(crate) async fn add_account(&self, username: &str, role: &str, scope: &str) {
+        self.define("accounts", &json!({"accounts": [account(username, role, scope)]})).await;
+    }
+
+    pub(crate) async fn sign_in(&self, username: &str, password: &str) -> Reply {
+        let body = json!({"username": username, "password": password});
+        call(&self.officer, "POST", "/api/v1/session", &[], Some(&body)).await
+    }
+
     /// Signs in and returns the session token.
     pub(crate) async fn token(&self, username: &str) -> String {
-        let body = json!({"username": username, "password": PASSWORD});
-        let reply = call(&self.officer, "POST", "/api/v1/session", &[], Some(&body)).await;
+        let reply = self.sign_in(username, PASSWORD).await;
         assert_eq!(reply.status, 201, "{reply:?}");
         reply.body["token"].as_str().expect("a token").to_owned()
     }

@@ -16,7 +16,7 @@ use futures_util::{FutureExt as _, StreamExt as _, stream};
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
-use crate::world::{PASSWORD_HASH, SECOND, STATION, World, form, raw, refused, tally, uuid};
+use crate::world::{SECOND, STATION, World, form, raw, refused, tally, uuid};
 
 const BATCHES: &str = "/api/v1/batches";
 
@@ -52,13 +52,10 @@ fn kept(requests: impl Iterator<Item = BoxFuture<'static, u16>>) -> Vec<BoxFutur
 }
 
 async fn officers(world: &World, count: usize) -> Vec<String> {
-    let names: Vec<String> = (0..count).map(|number| format!("macet-{number}")).collect();
-    let account =
-        |name| json!({"username": name, "password_hash": PASSWORD_HASH, "role": "officer", "scope": STATION});
-    world.define("accounts", &json!({"accounts": names.iter().map(account).collect::<Vec<_>>()})).await;
     let mut tokens = Vec::new();
-    for name in &names {
-        tokens.push(world.token(name).await);
+    for name in (0..count).map(|number| format!("macet-{number}")) {
+        world.add_account(&name, "officer", STATION).await;
+        tokens.push(world.token(&name).await);
     }
     tokens
 }

@@ -74,8 +74,7 @@ async fn certifier_learns_why_no_form_is_ready_and_can_certify_an_unread_one() {
     let (mut certifier, path) =
         (signed_in(&world, "pengesah").await, format!("/meja/formulir/ppwp/{STATION}"));
     assert!(certifier.get("/meja/").await.text.contains("setelah pemeriksa membacanya"));
-    let local = json!({"username": "ppk", "password": crate::world::PASSWORD, "role": "certifier", "scope": "317509"});
-    world.define("accounts", &json!({"accounts": [local]})).await;
+    world.add_account("ppk", "certifier", "317509").await;
     let home = signed_in(&world, "ppk").await.get("/meja/").await.text;
     assert!(home.contains("Menunggu bacaan kedua") && !home.contains("Buka formulir berikutnya"), "{home}");
     let list = certifier.get("/meja/sahkan").await.text;

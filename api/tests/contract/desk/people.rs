@@ -229,9 +229,7 @@ async fn contest_upload_is_checked_whole_and_warns_of_an_unknown_kind() {
 #[tokio::test]
 async fn register_upload_beyond_the_scope_loads_nothing() {
     let world = World::new().await;
-    let hash = crate::world::PASSWORD_HASH;
-    let account = serde_json::json!({"username": "daerah", "password_hash": hash, "role": "super_admin", "scope": "31"});
-    world.define("accounts", &serde_json::json!({"accounts": [account]})).await;
+    world.add_account("daerah", "super_admin", "31").await;
     world.define("regions", &serde_json::json!({"regions": [{"code": "33", "name": "JATENG"}]})).await;
     let mut admin = signed_in(&world, "daerah").await;
     // The region is in the scope and has its own command. The station's village is not in the scope.

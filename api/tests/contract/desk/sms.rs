@@ -7,19 +7,7 @@ use serde_json::{Value, json};
 
 use super::people::uploaded;
 use super::{PAGES, signed_in};
-use crate::world::{PASSWORD_HASH, STATION, World};
-
-const NUMBER: &str = "+628110000001";
-
-async fn with_sms() -> World {
-    let world = World::new().await;
-    let settings = api::ApiSettings { sms_numbers: vec![NUMBER.into()], ..Default::default() };
-    let world = World::with_settings(world.node, settings);
-    let account =
-        json!({"username": "gerbang", "password_hash": PASSWORD_HASH, "role": "sms_gateway", "scope": "0"});
-    world.define("accounts", &json!({"accounts": [account]})).await;
-    world
-}
+use crate::world::{SMS_NUMBER, STATION, World};
 
 fn rejection(second: u32, sender: &str, station: Option<&str>, text: &str) -> Value {
     json!({"at": format!("2024-02-14T08:30:{second:02}Z"), "sender": sender, "text": text, "cause": "sum",
@@ -43,7 +31,7 @@ async fn sms_page_reports_that_sms_is_off() {
 
 #[tokio::test]
 async fn sms_page_shows_gateway_status_and_rejected_messages() {
-    let world = with_sms().await;
+    let world = World::with_sms("0").await;
     let mut auditor = signed_in(&world, "pemantau").await;
     assert!(auditor.get("/meja/sms").await.text.contains("Belum ada gerbang yang melapor"));
     let rejections =
@@ -56,7 +44,7 @@ async fn sms_page_shows_gateway_status_and_rejected_messages() {
     let page = auditor.get("/meja/sms").await.text;
     let counts =
         ["1.234", "1.200", "21", "4", "9", "5"].map(|count| format!("<td class=\"count\">{count}</td>"));
-    for part in [&counts.concat(), NUMBER, "berjalan", "Jumlahnya berbeda", "15.30"] {
+    for part in [&counts.concat(), SMS_NUMBER, "berjalan", "Jumlahnya berbeda", "15.30"] {
         assert!(page.contains(part), "{part}: {page}");
     }
     assert!(!page.contains("<b>") && page.find("halo") < page.find("202 38"), "{page}");
@@ -76,7 +64,7 @@ async fn sms_page_shows_gateway_status_and_rejected_messages() {
 
 #[tokio::test]
 async fn sms_code_issued_in_back_office_authorises_a_submission() {
-    let world = with_sms().await;
+    let world = World::with_sms("0").await;
     let (mut admin, gateway) = (signed_in(&world, "admin").await, world.token("gerbang").await);
     let send = async |code: &str| {
         let body = json!({"parts": [format!("{code} 202 38 7 6 253")]});
@@ -101,7 +89,7 @@ async fn sms_code_issued_in_back_office_authorises_a_submission() {
 
 #[tokio::test]
 async fn gateway_account_can_access_only_home_and_profile_pages() {
-    let world = with_sms().await;
+    let world = World::with_sms("0").await;
     let mut gateway = signed_in(&world, "gerbang").await;
     for (path, _) in PAGES {
         let expected = if ["/meja/", "/meja/profil"].contains(&path) { 200 } else { 403 };
