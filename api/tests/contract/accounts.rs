@@ -185,8 +185,7 @@ async fn totp_is_required_from_enrolment_until_removal() {
 
 #[tokio::test]
 async fn password_change_invalidates_old_password_and_session() {
-    let world = World::new().await;
-    let petugas = world.token("petugas").await;
+    let (world, petugas) = World::with_officer().await;
     let change = async |body: Value| world.write(&petugas, "POST", "/api/v1/me/password", Some(&body)).await;
     refused(&change(json!({"current": PASSWORD, "password": "pendek"})).await, 400, "bad-request");
     refused(&change(json!({"current": "salah", "password": "kata sandi yang baru"})).await, 403, "forbidden");

@@ -116,8 +116,7 @@ async fn malformed_region_or_station_code_is_404_even_without_a_leader() {
 async fn poll_interval_for_clients_grows_under_load() {
     use api_http::{Ready as _, ReadyRequest};
 
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     world.publisher.round().unwrap();
     // After this burst, clients are asked to poll less often.
     for _ in 0..100_000 {

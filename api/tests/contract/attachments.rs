@@ -41,16 +41,14 @@ async fn report(world: &World, token: &str, sha256: &Value) {
 
 #[tokio::test]
 async fn media_type_of_octet_stream_upload_is_detected_from_content() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let reply = upload(&world, &token, "application/octet-stream", image_as(ImageFormat::Jpeg, 7)).await;
     assert_eq!((reply.status, &reply.body["media_type"]), (201, &json!("image/jpeg")), "{reply:?}");
 }
 
 #[tokio::test]
 async fn attachment_is_served_only_when_referenced_by_a_form() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let reply = upload(&world, &token, "Image/JPEG; q=1", image_as(ImageFormat::Jpeg, 7)).await;
     assert_eq!(reply.status, 201, "{reply:?}");
     assert_eq!((&reply.body["media_type"], &reply.body["scan"]), (&json!("image/jpeg"), &json!("clean")));
@@ -81,8 +79,7 @@ async fn attachment_is_served_only_when_referenced_by_a_form() {
 
 #[tokio::test]
 async fn refused_upload_gets_the_right_error_code_and_leaves_no_file() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let jpeg = || image_as(ImageFormat::Jpeg, 7);
     let mut infected = jpeg();
     infected.extend_from_slice(BAD);
@@ -116,8 +113,7 @@ async fn refused_upload_gets_the_right_error_code_and_leaves_no_file() {
 
 #[tokio::test]
 async fn concurrent_uploads_are_limited_per_account() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let endless = || {
         let body = Body::from_stream(futures_util::stream::pending::<Result<Bytes, std::io::Error>>());
         let request = Request::builder().method("POST").uri(UPLOAD);
@@ -143,8 +139,7 @@ async fn concurrent_uploads_are_limited_per_account() {
 
 #[tokio::test]
 async fn attachment_found_infected_by_rescan_is_410() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let never = raw(&world.ops, "GET", "/api/v1/attachments/rescan", &[], Vec::new()).await;
     assert_eq!((never.status, &never.body["state"]), (200, &json!("never")));
     let bad = world.attachments.put(BAD);

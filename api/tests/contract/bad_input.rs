@@ -26,8 +26,7 @@ fn with(parent: &str, key: &str, value: Value) -> Value {
 
 #[tokio::test]
 async fn form_errors_name_the_field_by_json_pointer() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let before = world.node.remembered();
     let cases = [
         (changed("/form/valid", json!(-1)), "/form/valid"),
@@ -66,8 +65,7 @@ async fn form_errors_name_the_field_by_json_pointer() {
 
 #[tokio::test]
 async fn form_out_of_bounds_or_incomplete_is_422() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let reply = world.put(&token, STATION, 0, &changed("/form/votes/100026", json!(1_000))).await;
     refused(&reply, 422, "invalid-form");
     assert_eq!(reply.body["errors"][0]["pointer"], "/form/votes/100026");
@@ -99,8 +97,7 @@ async fn malformed_json_or_duplicate_json_key_is_400() {
 
 #[tokio::test]
 async fn malformed_precondition_or_idempotency_key_is_refused() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let key = uuid();
     let good_key = ("idempotency-key", key.as_str());
     let cases: &[&[(&str, &str)]] = &[

@@ -20,8 +20,7 @@ async fn send(world: &World, token: &str, items: &Value) -> Reply {
 
 #[tokio::test]
 async fn batch_returns_one_status_per_item_in_request_order() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let keys: Vec<String> = (0..8).map(|_| uuid()).collect();
     let mut wrong = item(&keys[4], SECOND, 0, &form());
     wrong["form"]["total"] = json!(-5);
@@ -72,8 +71,7 @@ async fn batch_returns_one_status_per_item_in_request_order() {
 
 #[tokio::test]
 async fn malformed_batch_is_refused_whole() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let many: Vec<Value> = (0..501).map(|_| item(&uuid(), STATION, 0, &form())).collect();
     let cases = [
         json!([]),
@@ -93,8 +91,7 @@ async fn malformed_batch_is_refused_whole() {
 
 #[tokio::test]
 async fn batch_is_200_even_if_every_item_is_refused() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let items = json!([item(&uuid(), STATION, 0, &form()), item(&uuid(), SECOND, 0, &form())]);
     *world.node.submit_fault.lock().unwrap() = Some(SubmitError::AttachmentUnknown);
     let reply = send(&world, &token, &items).await;
@@ -106,8 +103,7 @@ async fn batch_is_200_even_if_every_item_is_refused() {
 
 #[tokio::test]
 async fn batch_with_unknown_outcome_is_503_and_retry_succeeds() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let (first, other) = (uuid(), uuid());
     let items = json!([item(&first, STATION, 0, &form()), item(&other, SECOND, 0, &form())]);
     *world.node.submit_fault.lock().unwrap() = Some(SubmitError::Unknown);

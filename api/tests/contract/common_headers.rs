@@ -61,8 +61,7 @@ async fn index_header_on_a_lagging_node_matches_the_data_served() {
 
 #[tokio::test]
 async fn matching_etag_is_304_until_content_changes() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let path = "/api/v1/results/ppwp/0";
     let first = world.get(path).await;
     let tag = first.header("etag").to_owned();

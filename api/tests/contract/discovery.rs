@@ -53,8 +53,7 @@ async fn search_rejects_invalid_query() {
 
 #[tokio::test]
 async fn flagged_and_held_forms_are_listed_page_by_page() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     assert_eq!(world.get("/api/v1/anomalies/ppwp/0").await.body, json!({"items": [], "next": null}));
     assert_eq!(world.put(&token, STATION, 0, &tally(&form())).await.status, 201);
     assert_eq!(world.put(&token, SECOND, 0, &tally(&misread(91))).await.status, 201);

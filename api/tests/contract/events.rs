@@ -46,8 +46,7 @@ impl Stream {
 
 #[tokio::test]
 async fn event_stream_sends_current_results_then_updates() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     world.publisher.round().unwrap();
     let mut stream = Stream::open(&world, NATION, None).await;
     let (id, first) = stream.event().await.unwrap();
@@ -67,8 +66,7 @@ async fn event_stream_sends_current_results_then_updates() {
 
 #[tokio::test]
 async fn resumed_event_stream_sends_no_older_results() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     assert_eq!(world.put(&token, STATION, 0, &tally(&form())).await.status, 201);
     let mut stream = Stream::open(&world, NATION, None).await;
     let (seen, _) = stream.event().await.unwrap();
@@ -85,8 +83,7 @@ async fn resumed_event_stream_sends_no_older_results() {
 
 #[tokio::test]
 async fn added_stations_appear_in_event_stream_before_and_after_failover() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     assert_eq!(world.put(&token, STATION, 0, &tally(&form())).await.status, 201);
     let mut stream = Stream::open(&world, NATION, None).await;
     let (first, event) = stream.event().await.unwrap();

@@ -22,8 +22,7 @@ fn owned(forms: &[(&str, &str)]) -> Vec<(String, String)> {
 
 #[tokio::test]
 async fn form_list_filters_by_state_flag_and_region() {
-    let world = World::new().await;
-    let officer = world.token("petugas").await;
+    let (world, officer) = World::with_officer().await;
     assert_eq!(world.put(&officer, STATION, 0, &tally(&form())).await.status, 201);
     let held = world.put(&officer, SECOND, 0, &json!({"form": misread(91), "confirm": ["R07"], "reason": null, "attachments": [], "observed_at": null})).await;
     assert_eq!((held.status, &held.body["state"]), (201, &json!("held")), "{held:?}");
@@ -56,8 +55,7 @@ async fn form_list_filters_by_state_flag_and_region() {
 
 #[tokio::test]
 async fn request_outcome_is_hidden_from_other_unprivileged_accounts() {
-    let world = World::new().await;
-    let officer = world.token("petugas").await;
+    let (world, officer) = World::with_officer().await;
     let key = uuid();
     assert_eq!(world.put_with_key(&officer, STATION, 0, &key, &tally(&form())).await.status, 201);
     let look_up = async |username: &str, query: &str| {

@@ -6,8 +6,7 @@ use super::world::{SECOND, STATION, World, form, misread, refused, tally, uuid};
 
 #[tokio::test]
 async fn retried_write_applies_once_and_replays_response() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let key = uuid();
     let first = world.put_with_key(&token, STATION, 0, &key, &tally(&form())).await;
     assert_eq!(first.status, 201);
@@ -25,8 +24,7 @@ async fn retried_write_applies_once_and_replays_response() {
 
 #[tokio::test]
 async fn retry_returns_the_original_response_despite_a_later_write() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let key = uuid();
     let first = world.put_with_key(&token, STATION, 0, &key, &tally(&form())).await;
     let mut other = form();
@@ -39,8 +37,7 @@ async fn retry_returns_the_original_response_despite_a_later_write() {
 
 #[tokio::test]
 async fn retry_replays_a_412_but_not_a_400() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let key = uuid();
     let stale = world.put_with_key(&token, STATION, 4, &key, &tally(&form())).await;
     refused(&stale, 412, "stale-revision");
@@ -59,8 +56,7 @@ async fn retry_replays_a_412_but_not_a_400() {
 
 #[tokio::test]
 async fn key_reused_for_different_request_is_422() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let key = uuid();
     assert_eq!(world.put_with_key(&token, STATION, 0, &key, &tally(&form())).await.status, 201);
     let body = world.put_with_key(&token, STATION, 0, &key, &tally(&misread(40))).await;

@@ -27,8 +27,7 @@ async fn token_works_from_sign_in_until_sign_out() {
 
 #[tokio::test]
 async fn session_expires_after_its_lifetime() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let (lifetime_ms, _) = session_ms(Role::Officer);
     world.node.clock_ms.fetch_add(lifetime_ms, Ordering::Relaxed);
     refused(&world.put(&token, STATION, 0, &tally(&form())).await, 401, "unauthenticated");
@@ -195,8 +194,7 @@ async fn officer_api_without_valid_token_is_401() {
 
 #[tokio::test]
 async fn officer_station_list_is_paginated() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     world.put(&token, STATION, 0, &tally(&form())).await;
     let first = world.by(&token, "GET", "/api/v1/me/stations?contest=ppwp&limit=1", &[], None).await;
     assert_eq!(first.status, 200, "{first:?}");
@@ -218,8 +216,7 @@ async fn officer_station_list_is_paginated() {
 
 #[tokio::test]
 async fn node_without_leader_contact_refuses_ended_session() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     world.node.lag();
     let ended = world.write(&token, "DELETE", "/api/v1/session", None).await;
     assert_eq!(ended.status, 204, "{ended:?}");

@@ -11,8 +11,7 @@ const PATH: &str = "/api/v1/tallies/ppwp/3175091001087";
 
 #[tokio::test]
 async fn first_submission_returns_201_and_correction_returns_200() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let first = world.put(&token, STATION, 0, &tally(&form())).await;
     assert_eq!(first.status, 201, "{first:?}");
     let keys: Vec<&String> = first.body["receipt"].as_object().expect("a receipt").keys().collect();
@@ -45,8 +44,7 @@ async fn first_submission_returns_201_and_correction_returns_200() {
 
 #[tokio::test]
 async fn unconfirmed_form_that_breaks_a_rule_is_refused_with_422() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let mut form = form();
     form["votes"]["100027"] = 68.into();
     let reply = world.put(&token, STATION, 0, &tally(&form)).await;
@@ -102,8 +100,7 @@ async fn correction_without_required_reason_is_422() {
 
 #[tokio::test]
 async fn likeliest_repair_is_proposed_first() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let mut form = form();
     // The votes add up to 40 too many. Two misreadings explain that: 130 as 170 (common), or 0 as 40.
     form["votes"] = json!({"100025": 170, "100026": 30, "100027": 40});
@@ -125,8 +122,7 @@ async fn likeliest_repair_is_proposed_first() {
 
 #[tokio::test]
 async fn form_held_by_rule_is_excluded_from_totals() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let reply = world.put(&token, STATION, 0, &tally(&misread(91))).await;
     assert_eq!((reply.status, &reply.body["state"]), (201, &json!("held")), "{reply:?}");
     let nation = world.get("/api/v1/results/ppwp/0").await;
@@ -137,8 +133,7 @@ async fn form_held_by_rule_is_excluded_from_totals() {
 
 #[tokio::test]
 async fn wrong_revision_is_412_with_current_revision() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let absent = world.put(&token, STATION, 1, &tally(&form())).await;
     refused(&absent, 412, "stale-revision");
     assert_eq!((&absent.body["current_revision"], &absent.body["digest"]), (&json!(0), &Value::Null));
@@ -219,8 +214,7 @@ async fn lagging_node_accepts_form_despite_unapplied_session_or_station() {
 
 #[tokio::test]
 async fn each_submit_error_maps_to_its_http_status() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let cases = [
         (SubmitError::NoLeader, 503, "no-leader"),
         (SubmitError::Overloaded { retry_after_s: 3 }, 503, "overloaded"),
@@ -247,8 +241,7 @@ async fn each_submit_error_maps_to_its_http_status() {
 
 #[tokio::test]
 async fn write_checks_run_in_documented_order() {
-    let world = World::new().await;
-    let officer = world.token("petugas").await;
+    let (world, officer) = World::with_officer().await;
     let bearer = format!("Bearer {officer}");
     let json_type = ("content-type", "application/json");
     let auth = ("authorization", bearer.as_str());

@@ -196,6 +196,13 @@ impl World {
         world
     }
 
+    /// [`Self::new`], and the token of the officer `petugas`.
+    pub(crate) async fn with_officer() -> (Self, String) {
+        let world = Self::new().await;
+        let token = world.token("petugas").await;
+        (world, token)
+    }
+
     /// A test node with the sample country, where `STATION` has reported a form that breaks no rule.
     pub(crate) async fn reported() -> Self {
         Self::with_forms(&[(STATION, form())]).await
@@ -217,8 +224,7 @@ impl World {
 
     /// A test node with the sample country, after an officer has reported these forms.
     pub(crate) async fn with_forms(forms: &[(&str, Value)]) -> Self {
-        let world = Self::new().await;
-        let token = world.token("petugas").await;
+        let (world, token) = Self::with_officer().await;
         for (station, form) in forms {
             let reply = world.put(&token, station, 0, &tally(form)).await;
             assert_eq!(reply.status, 201, "{reply:?}");

@@ -62,8 +62,7 @@ async fn officers(world: &World, count: usize) -> Vec<String> {
 
 #[tokio::test]
 async fn stalled_bodies_of_one_account_stay_within_its_share_and_its_forms_pass() {
-    let world = World::new().await;
-    let token = world.token("petugas").await;
+    let (world, token) = World::with_officer().await;
     let put = format!("PUT /api/v1/tallies/ppwp/{STATION}");
     let batch = format!("POST {BATCHES}");
     for (station, call, bytes) in [(STATION, batch, BULK_BYTES_MAX), (SECOND, put, JSON_BYTES_MAX)] {

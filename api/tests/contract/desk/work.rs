@@ -207,8 +207,7 @@ async fn certifier_can_certify_forms_in_bulk() {
 
 #[tokio::test]
 async fn transaction_is_found_by_index_or_key() {
-    let world = World::new().await;
-    let officer = world.token("petugas").await;
+    let (world, officer) = World::with_officer().await;
     let key = crate::world::uuid();
     let put = world.put_with_key(&officer, STATION, 0, &key, &tally(&form())).await;
     let index = put.body["receipt"]["index"].as_u64().unwrap();
