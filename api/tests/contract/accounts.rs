@@ -7,11 +7,7 @@ use serde_json::{Value, json};
 use tally::command::{Command, Item, Principal};
 use tally::ids::LogTime;
 
-use super::world::{PASSWORD, Reply, STATION, World, call, form, from_address, refused, tally, uuid};
-
-fn usernames(list: &Value) -> Vec<&str> {
-    list.as_array().expect("a list").iter().map(|entry| entry["username"].as_str().expect("a name")).collect()
-}
+use super::world::{PASSWORD, Reply, STATION, World, call, column, form, from_address, refused, tally, uuid};
 
 async fn created(world: &World, by: &str, username: &str, role: &str, scope: &str) -> Reply {
     let token = world.token(by).await;
@@ -123,7 +119,7 @@ async fn admin_manages_only_accounts_in_scope() {
     let code = code.body["code"].as_str().expect("a code").to_owned();
     let admin = token(&with_code(&world, "admin-jakarta", &code, None).await);
     let listed = world.by(&admin, "GET", "/api/v1/accounts", &[], None).await;
-    assert_eq!(usernames(&listed.body["accounts"]), ["pembaca", "pengesah", "petugas"]);
+    assert_eq!(column(&listed.body["accounts"], "username"), ["pembaca", "pengesah", "petugas"]);
     let long = format!("/api/v1/accounts?q={}", "a".repeat(101));
     refused(&world.by(&admin, "GET", &long, &[], None).await, 400, "bad-request");
     let prefixed = world.by(&admin, "GET", "/api/v1/accounts?q=pe&role=officer", &[], None).await;
@@ -279,7 +275,8 @@ async fn admin_lists_sessions_without_tokens() {
     let world = World::new().await;
     let (petugas, admin) = (world.token("petugas").await, world.token("admin").await);
     let listed = world.by(&admin, "GET", "/api/v1/accounts/sessions", &[], None).await;
-    assert_eq!(usernames(&listed.body["sessions"]).len(), 2, "{listed:?}");
+    let usernames = column(&listed.body["sessions"], "username");
+    assert!(usernames.len() == 2 && usernames.iter().all(|name| name.is_string()), "{listed:?}");
     assert!(!listed.text.contains(&petugas) && !listed.text.contains(&admin), "no token is shown");
     refused(&world.by(&petugas, "GET", "/api/v1/accounts/sessions", &[], None).await, 403, "forbidden");
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::world::{FAR, SECOND, STATION, World, form, misread, refused, tally};
+use super::world::{FAR, SECOND, STATION, World, column, form, misread, refused, tally};
 
 #[tokio::test]
 async fn search_finds_places_by_name_or_code() {
@@ -28,12 +28,7 @@ async fn search_finds_places_by_name_or_code() {
         );
     }
     let station = world.get(&format!("/api/v1/search?q={STATION}")).await;
-    let path: Vec<&str> = station.body["results"][0]["path"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .filter_map(|step| step["code"].as_str())
-        .collect();
+    let path = column(&station.body["results"][0]["path"], "code");
     assert_eq!(path, ["0", "31", "3175", "317509", "3175091001"]);
 }
 

@@ -1,6 +1,6 @@
 //! Tests listing forms by state and by flag, and reading the stored outcome of a request.
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::world::{FAR, Reply, SECOND, STATION, World, form, misread, refused, tally, uuid};
 
@@ -9,15 +9,10 @@ async fn list(world: &World, username: &str, query: &str) -> Reply {
     world.by(&token, "GET", &format!("/api/v1/tallies/ppwp{query}"), &[], None).await
 }
 
-fn stations(reply: &Reply) -> Vec<(String, String)> {
+/// The station and the state of each listed form.
+fn stations(reply: &Reply) -> Vec<(&str, &str)> {
     let forms = reply.body["forms"].as_array().unwrap_or_else(|| panic!("{reply:?}"));
-    let text = |form: &'_ Value, name: &str| form[name].as_str().unwrap().to_owned();
-    forms.iter().map(|form| (text(form, "station"), text(form, "state"))).collect()
-}
-
-/// Converts (station, state) pairs to owned strings, for comparison with a list of forms.
-fn owned(forms: &[(&str, &str)]) -> Vec<(String, String)> {
-    forms.iter().map(|(station, state)| ((*station).to_owned(), (*state).to_owned())).collect()
+    forms.iter().map(|form| (form["station"].as_str().unwrap(), form["state"].as_str().unwrap())).collect()
 }
 
 #[tokio::test]
@@ -28,23 +23,23 @@ async fn form_list_filters_by_state_flag_and_region() {
     assert_eq!((held.status, &held.body["state"]), (201, &json!("held")), "{held:?}");
 
     let all = list(&world, "pemantau", "").await;
-    assert_eq!(stations(&all), owned(&[(STATION, "reported"), (SECOND, "held"), (FAR, "absent")]));
+    assert_eq!(stations(&all), [(STATION, "reported"), (SECOND, "held"), (FAR, "absent")]);
     let absent = list(&world, "pemantau", "?state=absent").await;
-    assert_eq!(stations(&absent), owned(&[(FAR, "absent")]));
-    assert_eq!(stations(&list(&world, "pemantau", "?state=held").await), owned(&[(SECOND, "held")]));
-    assert_eq!(stations(&list(&world, "pemantau", "?rule=R07").await), owned(&[(SECOND, "held")]));
-    assert_eq!(stations(&list(&world, "pemantau", "?rule=R09").await), owned(&[]));
-    assert_eq!(stations(&list(&world, "pemantau", "?flagged=true&state=reported").await), owned(&[]));
-    assert_eq!(stations(&list(&world, "pemantau", "?state=certified").await), owned(&[]));
-    assert_eq!(stations(&list(&world, "pemantau", "?region=32").await), owned(&[(FAR, "absent")]));
+    assert_eq!(stations(&absent), [(FAR, "absent")]);
+    assert_eq!(stations(&list(&world, "pemantau", "?state=held").await), [(SECOND, "held")]);
+    assert_eq!(stations(&list(&world, "pemantau", "?rule=R07").await), [(SECOND, "held")]);
+    assert_eq!(stations(&list(&world, "pemantau", "?rule=R09").await), []);
+    assert_eq!(stations(&list(&world, "pemantau", "?flagged=true&state=reported").await), []);
+    assert_eq!(stations(&list(&world, "pemantau", "?state=certified").await), []);
+    assert_eq!(stations(&list(&world, "pemantau", "?region=32").await), [(FAR, "absent")]);
     // Without `region`, the list covers the account's scope.
-    assert_eq!(stations(&list(&world, "jauh", "").await), owned(&[(FAR, "absent")]));
+    assert_eq!(stations(&list(&world, "jauh", "").await), [(FAR, "absent")]);
 
     let mut found = Vec::new();
     let mut next = Some(String::new());
     while let Some(cursor) = next {
         let reply = list(&world, "pemantau", &format!("?limit=1{cursor}")).await;
-        found.extend(stations(&reply).into_iter().map(|(station, _)| station));
+        found.extend(stations(&reply).into_iter().map(|(station, _)| station.to_owned()));
         next = reply.body["next"].as_str().map(|next| format!("&next={next}"));
     }
     assert_eq!(found, [STATION, SECOND, FAR]);

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::world::{FAR, STATION, World, form, misread, refused, tally, uuid};
+use super::world::{FAR, STATION, World, column, form, misread, refused, tally, uuid};
 
 async fn page(world: &World) -> Value {
     world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await.body
@@ -38,9 +38,7 @@ async fn third_reading_settles_a_disputed_form() {
         (&json!(47), &json!("correction"))
     );
     let feed = world.get("/api/v1/changes?after=0").await.body;
-    let kinds: Vec<&str> =
-        feed["changes"].as_array().unwrap().iter().map(|change| change["kind"].as_str().unwrap()).collect();
-    assert_eq!(kinds, ["report", "review", "review", "correction"]);
+    assert_eq!(column(&feed["changes"], "kind"), ["report", "review", "review", "correction"]);
     assert_eq!(feed["changes"][2]["form"]["votes"]["100025"], 41, "the feed tells the form that stands");
 }
 
@@ -136,13 +134,8 @@ async fn large_correction_needs_approval_before_certification() {
     assert_eq!((approved.status, &approved.body["state"]), (200, &json!("reported")), "{approved:?}");
     refused(&world.step("pengesah", "approvals", STATION, 2, &reason).await, 409, "invalid-state");
     assert_eq!(world.step("pengesah", "certifications", STATION, 2, &reason).await.status, 200);
-    let kinds = page(&world).await["history"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|entry| entry["kind"].clone())
-        .collect::<Vec<_>>();
-    assert_eq!(kinds, ["report", "correction", "approval", "certification"]);
+    let shown = page(&world).await;
+    assert_eq!(column(&shown["history"], "kind"), ["report", "correction", "approval", "certification"]);
 }
 
 #[tokio::test]
@@ -155,9 +148,7 @@ async fn revote_replaces_form_and_keeps_history() {
     body["reason"] = "PSU atas putusan Bawaslu".into();
     assert_eq!(world.put(&token, STATION, 1, &body).await.status, 200);
     let shown = page(&world).await;
-    let kinds: Vec<&Value> =
-        shown["history"].as_array().unwrap().iter().map(|entry| &entry["count_kind"]).collect();
-    assert_eq!(kinds, [&Value::Null, &json!("revote")]);
+    assert_eq!(column(&shown["history"], "count_kind"), [&Value::Null, &json!("revote")]);
     assert_eq!(shown["history"][0]["form"]["votes"]["100025"], 41);
     assert_eq!(world.get("/api/v1/results/ppwp/0").await.body["totals"]["votes"]["100025"], 60);
 }

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use api_reads::ports::{ReadError, SubmitError};
 use serde_json::{Value, json};
 
-use super::world::{FAR, Reply, SECOND, STATION, World, form, misread, raw, refused, tally, uuid};
+use super::world::{FAR, Reply, SECOND, STATION, World, column, form, misread, raw, refused, tally, uuid};
 
 const PATH: &str = "/api/v1/tallies/ppwp/3175091001087";
 
@@ -165,13 +165,7 @@ async fn invalid_request_to_hold_or_release_a_form_is_refused() {
     let released = world.step("pengesah", "releases", STATION, 1, &reason).await;
     assert_eq!((released.status, &released.body["state"]), (200, &json!("reported")));
     let page = world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await;
-    let kinds: Vec<&str> = page.body["history"]
-        .as_array()
-        .expect("a list")
-        .iter()
-        .filter_map(|entry| entry["kind"].as_str())
-        .collect();
-    assert_eq!(kinds, ["report", "hold", "release"]);
+    assert_eq!(column(&page.body["history"], "kind"), ["report", "hold", "release"]);
     assert_eq!(page.body["history"][1]["reason"], "diperiksa");
     assert_eq!(page.body["history"][2]["role"], "certifier");
 }

@@ -82,6 +82,11 @@ pub(crate) fn uuid() -> String {
     uuid::Uuid::new_v4().to_string()
 }
 
+/// The value of `key` in each entry of a list.
+pub(crate) fn column<'v>(list: &'v Value, key: &str) -> Vec<&'v Value> {
+    list.as_array().expect("a list").iter().map(|entry| &entry[key]).collect()
+}
+
 /// A form that breaks no rule.
 pub(crate) fn form() -> Value {
     json!({
