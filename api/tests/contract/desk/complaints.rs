@@ -6,12 +6,6 @@ use crate::world::World;
 
 const PAGE: &str = "/lapor/3175091001087/ppwp";
 
-async fn hidden(browser: &mut Browser<'_>) -> Vec<(String, String)> {
-    let page = browser.get(PAGE).await;
-    assert_eq!(page.status, 200, "{page:?}");
-    Browser::hidden(&page.text, PAGE, "jenis")
-}
-
 #[tokio::test]
 async fn complaint_form_works_without_scripts() {
     let world = World::reported().await;
@@ -61,17 +55,18 @@ async fn complaint_form_keeps_user_input_after_an_error() {
 async fn cross_site_complaint_is_403() {
     let world = World::reported().await;
     let mut browser = Browser::new(&world.officer);
-    let hidden = hidden(&mut browser).await;
-    let mut fields: Vec<_> = hidden.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    fields.extend([("jenis", "wrong_station"), ("kotak", ""), ("angka", ""), ("teks", "")]);
+    let page = browser.get(PAGE).await;
+    assert_eq!(page.status, 200, "{page:?}");
+    let fields = [("jenis", "wrong_station"), ("kotak", ""), ("angka", ""), ("teks", "")];
+    let submit = async |browser: &mut Browser<'_>| browser.answer(&page, (PAGE, "jenis"), &fields).await;
     browser.headers = vec![("sec-fetch-site", "cross-site")];
-    assert_eq!(browser.post(PAGE, &fields).await.status, 403);
+    assert_eq!(submit(&mut browser).await.status, 403);
     browser.headers = vec![("sec-fetch-site", "same-origin")];
     let mut other = Browser::new(&world.officer);
-    assert_eq!(other.post(PAGE, &fields).await.status, 403, "another browser's proof");
-    assert_eq!(browser.post(PAGE, &fields).await.status, 303);
+    assert_eq!(submit(&mut other).await.status, 403, "another browser's proof");
+    assert_eq!(submit(&mut browser).await.status, 303);
     // Submitted twice, stored once.
-    assert_eq!(browser.post(PAGE, &fields).await.header("location"), "/lapor/3175091001087/ppwp?nomor=1");
+    assert_eq!(submit(&mut browser).await.header("location"), "/lapor/3175091001087/ppwp?nomor=1");
 }
 
 #[tokio::test]

@@ -72,10 +72,7 @@ async fn session_cookie_works_only_in_back_office() {
         assert!(!page.text.contains(&token), "no page holds the token: {path}");
     }
     // Signing out ends the session everywhere.
-    let page = browser.get("/meja/").await;
-    let hidden = Browser::hidden(&page.text, "/meja/keluar", "csrf");
-    let fields: Vec<_> = hidden.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    assert_eq!(browser.post("/meja/keluar", &fields).await.header("location"), "/meja/masuk");
+    assert_eq!(browser.fill("/meja/", ("/meja/keluar", "csrf"), &[]).await.header("location"), "/meja/masuk");
     assert_eq!(world.by(&token, "GET", "/api/v1/me", &[], None).await.status, 401);
 }
 

@@ -18,12 +18,10 @@ async fn admin_manages_an_account_in_the_back_office() {
     let world = World::new().await;
     let mut admin = signed_in(&world, "admin").await;
     let page = admin.get("/meja/akun").await;
-    let hidden = Browser::hidden(&page.text, "/meja/akun", "lingkup");
-    let mut fields: Vec<_> = hidden.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    fields.extend([("akun", "saksi-01"), ("peran", "auditor"), ("lingkup", "31")]);
-    let made = admin.post("/meja/akun", &fields).await;
+    let fields = [("akun", "saksi-01"), ("peran", "auditor"), ("lingkup", "31")];
+    let made = admin.answer(&page, ("/meja/akun", "lingkup"), &fields).await;
     let code = between(&made.text, "<p class=\"secret\"><code>", "<").to_owned();
-    let again = admin.post("/meja/akun", &fields).await;
+    let again = admin.answer(&page, ("/meja/akun", "lingkup"), &fields).await;
     assert_eq!(again.status, 200, "the same form again is done once: {again:?}");
     assert!(!again.text.contains("class=\"secret\"") && !again.text.contains(&code));
 
@@ -146,10 +144,8 @@ async fn profile_page_changes_password_and_offers_totp() {
 
     let offer = browser.fill(profile, (profile, "totp-tawar"), &[]).await;
     assert!(offer.text.contains("<svg class=\"square\"") && offer.text.contains("rahasia"), "{offer:?}");
-    let hidden = Browser::hidden(&offer.text, profile, "totp-pasang");
-    let mut fields: Vec<_> = hidden.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    fields.push(("totp", "000000"));
-    assert_eq!(browser.post(profile, &fields).await.status, 403, "a code must fit");
+    let wrong = browser.answer(&offer, (profile, "totp-pasang"), &[("totp", "000000")]).await;
+    assert_eq!(wrong.status, 403, "a code must fit");
 }
 
 fn part(name: &str, file: Option<&str>, content: &str) -> String {

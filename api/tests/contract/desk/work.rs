@@ -7,7 +7,10 @@ use serde_json::{Value, json};
 
 use super::browser::Browser;
 use super::signed_in;
-use crate::world::{Reply, SECOND, STATION, World, form, tally};
+use crate::world::{Reply, SECOND, STATION, World, form, misread, tally};
+
+/// The page for a second reading of the form of [`STATION`].
+const READING: &str = "/meja/formulir/ppwp/3175091001087/baca";
 
 /// Converts a tally form to HTML input fields, one for each box. A field's name is the JSON pointer of its box.
 fn boxes(form: &Value) -> Vec<(String, String)> {
@@ -24,11 +27,17 @@ fn boxes(form: &Value) -> Vec<(String, String)> {
     found
 }
 
-async fn read(browser: &mut Browser<'_>, form: &Value) -> Reply {
-    let path = format!("/meja/formulir/ppwp/{STATION}/baca");
+/// Types a second reading into a loaded page, and submits it with the fields `more`.
+async fn submit(browser: &mut Browser<'_>, page: &Reply, form: &Value, more: &[(&str, &str)]) -> Reply {
     let boxes = boxes(form);
-    let fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    browser.fill(&path, (&path, "revisi"), &fields).await
+    let typed = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    browser.answer(page, (READING, "revisi"), &typed.chain(more.iter().copied()).collect::<Vec<_>>()).await
+}
+
+async fn read(browser: &mut Browser<'_>, form: &Value) -> Reply {
+    let page = browser.get(READING).await;
+    assert_eq!(page.status, 200, "{page:?}");
+    submit(browser, &page, form, &[]).await
 }
 
 /// Submits a reading that does not add up, expects the 422, and resubmits it with the confirmation box ticked.
@@ -36,9 +45,7 @@ async fn confirmed(browser: &mut Browser<'_>, form: &Value) -> Reply {
     let asked = read(browser, form).await;
     assert!(asked.status == 422 && asked.text.contains("= 206, tetapi kotak ini berisi 200."), "{asked:?}");
     let tick = asked.text.split_once("name=\"yakin\" value=\"").unwrap().1.split_once('"').unwrap().0;
-    let (path, boxes) = (format!("/meja/formulir/ppwp/{STATION}/baca"), boxes(form));
-    let typed = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-    browser.answer(&asked, (&path, "revisi"), &typed.chain([("yakin", tick)]).collect::<Vec<_>>()).await
+    submit(browser, &asked, form, &[("yakin", tick)]).await
 }
 
 async fn reported() -> World {
@@ -56,9 +63,7 @@ async fn revote_page_asks_for_confirmation_when_a_rule_is_broken() {
     assert_eq!(signed_in(&world, "pembaca").await.get(&path).await.status, 403);
     let mut officer = signed_in(&world, "petugas").await;
     assert!(!officer.get(&path).await.text.contains("value=\"99\""));
-    let mut repeated = form();
-    repeated["votes"]["100025"] = 47.into();
-    let boxes = boxes(&repeated);
+    let boxes = boxes(&misread(47));
     let mut fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
     fields.extend([("jenis", "revote"), ("alasan", "Rekomendasi Bawaslu")]);
     let asked = officer.fill(&path, (&path, "revisi"), &fields).await;
@@ -78,7 +83,7 @@ async fn revote_page_asks_for_confirmation_when_a_rule_is_broken() {
 async fn page_for_a_second_reading_hides_the_stored_numbers() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
-    let blank = reader.get(&format!("/meja/formulir/ppwp/{STATION}/baca")).await;
+    let blank = reader.get(READING).await;
     for number in ["value=\"41\"", "value=\"99\"", ">41<", ">99<", ">200<"] {
         assert!(!blank.text.contains(number), "{number} in {}", blank.text);
     }
@@ -102,8 +107,7 @@ async fn page_for_a_second_reading_hides_the_stored_numbers() {
     assert_eq!(state(&world, STATION).await, "reviewed");
     assert!(reader.get(&address).await.text.contains("Bacaan kedua sama"));
 
-    let mut other = form();
-    other["votes"]["100025"] = 47.into();
+    let other = misread(47);
     let mut second = signed_in(&world, "pembaca-dua").await;
     let differs = confirmed(&mut second, &other).await;
     assert!(differs.header("location").ends_with("pesan=berbeda"), "{differs:?}");
@@ -127,10 +131,7 @@ async fn review_retried_after_a_lost_response_is_recorded_only_once() {
     let lost = read(&mut reader, &form()).await;
     assert_eq!(lost.status, 507, "{lost:?}");
     *world.node.submit_fault.lock().unwrap() = None;
-    let path = format!("/meja/formulir/ppwp/{STATION}/baca");
-    let boxes = boxes(&form());
-    let fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    let again = reader.answer(&lost, (&path, "revisi"), &fields).await;
+    let again = submit(&mut reader, &lost, &form(), &[]).await;
     assert!(again.header("location").ends_with("pesan=sesuai"), "{again:?}");
     let page = world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await;
     assert_eq!(page.body["history"].as_array().unwrap().len(), 2, "one reading: {page:?}");
@@ -140,20 +141,17 @@ async fn review_retried_after_a_lost_response_is_recorded_only_once() {
 async fn review_input_is_kept_when_the_session_ends() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
-    let path = format!("/meja/formulir/ppwp/{STATION}/baca");
-    let open = reader.get(&path).await;
+    let open = reader.get(READING).await;
     let token = reader.cookies["__Host-rakit"].clone();
     assert_eq!(world.write(&token, "DELETE", "/api/v1/session", None).await.status, 204);
-    let boxes = boxes(&form());
-    let fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-    let over = reader.answer(&open, (&path, "revisi"), &fields).await;
+    let over = submit(&mut reader, &open, &form(), &[]).await;
     assert!(over.status == 401 && over.text.contains("target=\"_blank\""), "{over:?}");
     // The user signs in again in another tab. The page that is already open still has the old session's CSRF token.
     assert_eq!(reader.sign_in("pembaca", crate::world::PASSWORD).await.status, 303);
-    let asked = reader.answer(&over, (&path, "revisi"), &[]).await;
+    let asked = reader.answer(&over, (READING, "revisi"), &[]).await;
     assert!(asked.status == 403 && asked.text.contains("sebelum pembaca masuk"), "{asked:?}");
     assert_eq!(state(&world, STATION).await, "reported", "nothing is done before it is sent by its account");
-    let sent = reader.answer(&asked, (&path, "revisi"), &[]).await;
+    let sent = reader.answer(&asked, (READING, "revisi"), &[]).await;
     assert!(sent.header("location").ends_with("pesan=sesuai"), "{sent:?}");
     // No page echoes a typed password.
     let secret = [("csrf", "x"), ("langkah", "sandi"), ("lama", "rahasia-lama"), ("baru", "rahasia-baru")];
