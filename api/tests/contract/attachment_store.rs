@@ -35,10 +35,6 @@ pub(crate) struct MemoryAttachments {
 }
 
 impl MemoryAttachments {
-    pub(crate) fn new() -> Arc<Self> {
-        Arc::default()
-    }
-
     /// Stores an attachment without a virus scan, as if it had been uploaded before the scanner could detect the virus
     /// in it.
     pub(crate) fn put(&self, bytes: &[u8]) -> AttachmentInfo {

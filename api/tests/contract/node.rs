@@ -28,6 +28,7 @@ const PUBLIC_URL: &str = "http://127.0.0.1:3";
 pub(crate) const BEGIN_MS: u64 = 1_707_900_000_000;
 
 /// A node whose state is an in-memory `Model`.
+#[derive(Default)]
 pub(crate) struct ModelNode {
     model: Mutex<Model>,
     applied: watch::Sender<u64>,
@@ -72,19 +73,8 @@ impl ModelNode {
             model: Mutex::new(model),
             applied: watch::Sender::new(index),
             clock_ms: AtomicU64::new(BEGIN_MS),
-            local_views: AtomicU64::new(0),
-            lagging: Mutex::new(None),
             leader_age_ms: AtomicI64::new(42),
-            draining: AtomicBool::new(false),
-            submitted: AtomicUsize::new(0),
-            submit_fault: Mutex::new(None),
-            fault_after_effect: AtomicBool::new(false),
-            read_fault: Mutex::new(None),
-            panicking: AtomicBool::new(false),
-            status: Mutex::default(),
-            rollout: Mutex::default(),
-            failing_check: AtomicBool::new(false),
-            backup_ready: AtomicBool::new(false),
+            ..Self::default()
         })
     }
 
@@ -92,14 +82,9 @@ impl ModelNode {
         *self.applied.borrow()
     }
 
-    /// Freezes local reads at the current state until [`Self::catch_up`].
+    /// Freezes local reads at the current state.
     pub(crate) fn lag(&self) {
-        let rows = self.model.lock().unwrap().rows().clone();
-        *self.lagging.lock().unwrap() = Some((rows, self.index()));
-    }
-
-    pub(crate) fn catch_up(&self) {
-        *self.lagging.lock().unwrap() = None;
+        *self.lagging.lock().unwrap() = Some((self.rows(), self.index()));
     }
 
     pub(crate) fn rows(&self) -> BTreeMap<RowKey, Row> {
@@ -221,6 +206,15 @@ impl api_reads::ports::Diagnostics for ModelNode {
     }
 }
 
+fn no_candidate() -> OperationError {
+    OperationError::Unavailable(texts::verbatim("tidak ada calon"))
+}
+
+/// Only node 4 can be added or removed.
+fn known_member(id: u64, refusal: &str) -> Result<(), OperationError> {
+    if id == 4 { Ok(()) } else { Err(OperationError::Precondition(texts::verbatim(refusal))) }
+}
+
 impl Operations for ModelNode {
     fn note_rollout(&self, note: Option<Rollout>) {
         *self.rollout.lock().unwrap() = note;
@@ -268,14 +262,7 @@ impl Operations for ModelNode {
     }
 
     fn add_member(&self, member: MemberBody) -> BoxFuture<'_, Result<(), OperationError>> {
-        async move {
-            if member.id == 4 {
-                Ok(())
-            } else {
-                Err(OperationError::Precondition(texts::verbatim("nomor ini tidak dikenal")))
-            }
-        }
-        .boxed()
+        async move { known_member(member.id, "nomor ini tidak dikenal") }.boxed()
     }
 
     fn remove_member(
@@ -283,27 +270,19 @@ impl Operations for ModelNode {
         id: NodeId,
         _forced_by: Option<String>,
     ) -> BoxFuture<'_, Result<(), OperationError>> {
-        async move {
-            if id == NodeId(4) {
-                Ok(())
-            } else {
-                Err(OperationError::Precondition(texts::verbatim("bukan anggota")))
-            }
-        }
-        .boxed()
+        async move { known_member(id.0, "bukan anggota") }.boxed()
     }
 
     fn transfer(&self, to: Option<NodeId>) -> BoxFuture<'_, Result<NodeId, OperationError>> {
-        async move { to.ok_or_else(|| OperationError::Unavailable(texts::verbatim("tidak ada calon"))) }
-            .boxed()
+        async move { to.ok_or_else(no_candidate) }.boxed()
     }
 
     fn replace_member(&self, _old: NodeId, _new: NodeId) -> BoxFuture<'_, Result<(), OperationError>> {
-        async { Err(OperationError::Unavailable(texts::verbatim("tidak ada calon"))) }.boxed()
+        async { Err(no_candidate()) }.boxed()
     }
 
     fn move_member(&self, _member: MemberBody) -> BoxFuture<'_, Result<(), OperationError>> {
-        async { Err(OperationError::Unavailable(texts::verbatim("tidak ada calon"))) }.boxed()
+        async { Err(no_candidate()) }.boxed()
     }
 
     fn set_sites(&self, _change: tally::sites::SitesChange) -> BoxFuture<'_, Result<(), OperationError>> {
@@ -311,7 +290,7 @@ impl Operations for ModelNode {
     }
 
     fn drain(&self) -> BoxFuture<'_, Result<NodeId, OperationError>> {
-        async { Err(OperationError::Unavailable(texts::verbatim("tidak ada calon"))) }.boxed()
+        async { Err(no_candidate()) }.boxed()
     }
 
     fn resume(&self) {}

@@ -203,7 +203,6 @@ async fn lagging_node_accepts_form_despite_unapplied_session_or_station() {
     assert_eq!(reply.status, 201, "a station defined after the lag: {reply:?}");
     *world.node.read_fault.lock().unwrap() = Some(ReadError::NoLeader);
     refused(&world.put(&token, "3175091001999", 0, &tally(&form())).await, 503, "no-leader");
-    world.node.catch_up();
 }
 
 #[tokio::test]

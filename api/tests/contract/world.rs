@@ -147,7 +147,7 @@ impl World {
     }
 
     pub(crate) fn with_settings(node: Arc<ModelNode>, settings: api::ApiSettings) -> Self {
-        let attachments = MemoryAttachments::new();
+        let attachments = Arc::<MemoryAttachments>::default();
         let ports = Ports {
             queries: node.clone(),
             commands: node.clone(),
