@@ -5,11 +5,11 @@ use kit::node::{self, Node};
 use kit::seaweed::{KEY_ID, SECRET, URL};
 use tests::client::send;
 use tests::cluster::{Cluster, serve};
-use tests::pictures::{pdf, photo, sha256};
+use tests::pictures::{photo, sha256};
 use tests::program::{command, path_of, rakit, run, write_file};
 use tests::wait;
 
-use super::{World, key, name, named_photo, object_store, report, upload_photo};
+use super::{World, key, large_pdf, name, object_store, report};
 
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
@@ -60,12 +60,11 @@ async fn scrub_removes_only_unreferenced_uploads() {
     for key in &foreign {
         assert!(store.put(key, "image/jpeg", b"asing".to_vec()).await);
     }
-    let officer = world.cluster.admin(0).await;
     let (named, unnamed, late) =
-        (named_photo(&officer, 0).await, upload_photo(&officer, 1).await, upload_photo(&officer, 2).await);
+        (world.named_photo(0).await, world.upload_photo(1).await, world.upload_photo(2).await);
     let is_in = async |folder, uploaded| store.has(&key(folder, name(uploaded))).await;
     wait::until("the late one in the trash", async || (!is_in("photos", &late).await).then_some(())).await;
-    report(&officer, &stations()[2], &late).await;
+    report(&world.officer, &stations()[2], &late).await;
     wait::until("an empty trash", async || {
         let left =
             [is_in("photos", &unnamed).await, is_in("trash", &unnamed).await, is_in("trash", &late).await];
@@ -77,7 +76,7 @@ async fn scrub_removes_only_unreferenced_uploads() {
     world.assert_served(&[named, late]).await;
     let mut body = kit::form::body(&kit::form::of_votes([90, 60, 40], 5));
     body["attachments"] = serde_json::json!([name(&unnamed)]);
-    officer.put(&stations()[1], 0, &body).await.expect_problem(422, "invalid-form");
+    world.officer.put(&stations()[1], 0, &body).await.expect_problem(422, "invalid-form");
 }
 
 #[tokio::test]
@@ -88,9 +87,9 @@ async fn new_leader_resumes_the_scrub() {
     // With these settings, a scrub pass takes about half a second for each photo.
     let slow = [("RAKIT_BUCKET_KEEP_UNNAMED_S", "10"), ("RAKIT_ATTACHMENTS_SCRUB_BYTES_PER_SECOND", "10000")];
     let world = World::in_bucket(3, &store, &slow).await;
-    let (officer, leader) = (world.cluster.admin(0).await, world.cluster.leader().await);
+    let leader = world.cluster.leader().await;
     for number in 0..PHOTOS {
-        named_photo(&officer, number).await;
+        world.named_photo(number).await;
     }
     let note = async || {
         Some(send(world.cluster.http().get(store.address_of("2029/scrub-v1.json"))).await.ok()?.json())
@@ -115,9 +114,8 @@ async fn scrub_of_some_seconds_does_not_rewrite_its_note_midway() {
     let store = object_store().await;
     let slow = ("RAKIT_ATTACHMENTS_SCRUB_BYTES_PER_SECOND".to_owned(), "10000".to_owned());
     let world = World::with(1, store.settings().into_iter().chain([slow]).collect()).await;
-    let officer = world.cluster.admin(0).await;
     for number in 0..24 {
-        named_photo(&officer, number).await;
+        world.named_photo(number).await;
     }
     world.attachments(&["move", "--to", "bucket"]).await.expect_code(0);
     wait::until("the end of the pass", async || {
@@ -139,19 +137,18 @@ async fn node_follows_its_credentials_file_but_keeps_a_working_key() {
     write(SECRET);
     let mut world =
         World::in_bucket(1, &store, &[("RAKIT_BUCKET_CREDENTIALS_FILE", file.to_str().unwrap())]).await;
-    let officer = world.cluster.admin(0).await;
     write("salah");
     wait::until("the alarm", async || {
         world.storage(0).await?["failure"].as_str()?.contains("the old one is in use").then_some(())
     })
     .await;
-    upload_photo(&officer, 0).await;
+    world.upload_photo(0).await;
 
     world.cluster.terminate(0).await;
     world.cluster.restart(0).await;
-    officer.upload("image/jpeg", photo(1, (64, 48))).await.expect_status(503);
+    world.officer.upload("image/jpeg", photo(1, (64, 48))).await.expect_status(503);
     write(SECRET);
-    upload_photo(&officer, 1).await;
+    world.upload_photo(1).await;
     wait::until("the end of the alarm", async || world.attachments(&["status"]).await.done().then_some(()))
         .await;
 }
@@ -162,8 +159,8 @@ async fn only_requests_for_an_image_are_redirected_to_the_cdn() {
     let store = object_store().await;
     let cdn = store.address_of("2029");
     let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_CDN_URL", &cdn)]).await;
-    let (officer, public) = (world.cluster.admin(0).await, &world.cluster.nodes()[0].public);
-    let (named, unnamed) = (named_photo(&officer, 0).await, upload_photo(&officer, 1).await);
+    let public = &world.cluster.nodes()[0].public;
+    let (named, unnamed) = (world.named_photo(0).await, world.upload_photo(1).await);
     let as_picture = async |uploaded| {
         let request = world.cluster.http().get(format!("{public}/api/v1/attachments/{}", name(uploaded)));
         request.header("Accept", "image/*").send().await.unwrap()
@@ -192,12 +189,10 @@ async fn only_requests_for_an_image_are_redirected_to_the_cdn() {
 async fn new_nodes_serve_photos_from_the_bucket_without_local_copies() {
     let store = object_store().await;
     let world = World::in_bucket(3, &store, &[]).await;
-    let (cluster, officer) = (&world.cluster, world.cluster.admin(0).await);
+    let cluster = &world.cluster;
     // This PDF is too large for a node to hold in memory while a client downloads it.
-    let padding = format!("({})", "x".repeat(600_000)).into_bytes();
-    let large = officer.upload("application/pdf", pdf("", &[padding])).await.expect_status(201).json();
-    report(&officer, &stations()[1], &large).await;
-    let photos = [named_photo(&officer, 0).await, large];
+    let large = world.named_document(1, large_pdf(600_000)).await;
+    let photos = [world.named_photo(0).await, large];
     let guests = [cluster.add_node("voter", false).await, cluster.add_node("edge", true).await];
     cluster.kill(2).await;
     cluster.rakit(&["node", "replace", "3", "4"]).await.expect_code(0);
@@ -217,11 +212,11 @@ async fn new_nodes_serve_photos_from_the_bucket_without_local_copies() {
 async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
-    let (old, officer) = (&world.cluster, world.cluster.admin(0).await);
+    let old = &world.cluster;
     let path = |name: &str| old.folder().join(name).to_str().unwrap().to_owned();
-    let in_backup = named_photo(&officer, 0).await;
+    let in_backup = world.named_photo(0).await;
     rakit(["backup", &path("backups"), "--ops", &old.nodes()[0].ops]).await.expect_code(0);
-    let newer = named_photo(&officer, 1).await;
+    let newer = world.named_photo(1).await;
     let has_scrubbed = async || world.storage(0).await.filter(|status| status["scrub"]["passes"] == 1);
     wait::until("the old owner's pass", has_scrubbed).await;
     let port = kit::ports::free(1).unwrap().to_string();

@@ -13,14 +13,13 @@ use kit::wait::PATIENCE;
 use rustix::process::Signal;
 use tests::files::text;
 use tests::follower::Follower;
-use tests::pictures::pdf;
 use tests::program::{command, run};
 use tests::{process, wait};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Command;
 
-use super::{World, named_photo, report};
+use super::{World, large_pdf};
 
 const BACKUPS: &str = "s3://foto/cadangan";
 const SLOW_DOWN: Action = Action::Refuse(503, "SlowDown");
@@ -140,14 +139,7 @@ impl Site {
 
     /// Reports a form with an attachment of two parts.
     async fn report_large(&self) {
-        let officer = self.world.cluster.admin(0).await;
-        let padding = format!("({})", "x".repeat(10_000_000)).into_bytes();
-        let large = officer.upload("application/pdf", pdf("", &[padding])).await.expect_status(201).json();
-        report(&officer, &stations()[1], &large).await;
-    }
-
-    async fn report_small(&self) {
-        named_photo(&self.world.cluster.admin(0).await, 0).await;
+        self.world.named_document(1, large_pdf(10_000_000)).await;
     }
 
     async fn has_locks(&self) -> bool {
@@ -207,7 +199,7 @@ async fn interrupt(site: &Site, mut command: Command, part: &'static str, signal
 async fn signal_ends_backup_and_prune_and_releases_their_lock() {
     let site = Site::start().await;
     site.back_up().await.expect_code(0);
-    site.report_small().await;
+    site.world.named_photo(0).await;
     let stopped = interrupt(&site, site.backup_command(), "PUT /foto/cadangan/objects/", Signal::TERM).await;
     assert!(stopped.code == 4 && stopped.stderr.contains("stopped by SIGTERM"), "{stopped:?}");
     assert!(!site.has_locks().await);
@@ -248,7 +240,7 @@ async fn backups_work_under_object_lock_with_a_key_that_cannot_delete() {
 
     site.report_large().await;
     site.back_up().await.expect_code(0);
-    site.report_small().await;
+    site.world.named_photo(0).await;
     site.back_up().await.expect_code(0);
     let refused = site.prune().await.expect_code(5);
     assert!(refused.stderr.contains("a key that may delete"), "{refused:?}");
@@ -291,7 +283,7 @@ async fn backups_survive_an_expired_format_and_archived_objects() {
         }
         _ => Action::Pass,
     });
-    site.report_small().await;
+    site.world.named_photo(0).await;
     let taken = site.back_up().await.expect_code(0).json();
     assert_eq!(taken["fetched_bytes"], taken["bytes"]);
     assert_eq!(site.verify().await.expect_code(0).json()["backup"], taken["backup"]);
@@ -321,11 +313,11 @@ async fn follower_stores_log_and_photos_under_object_lock_with_a_key_that_cannot
     let mut site = Site::with(Minio::start_locked(&std::env::temp_dir()).await.unwrap()).await;
     let with_all_rights = site.settings.clone();
     site.settings.extend(site.store.key_without_delete().await.unwrap());
-    site.report_small().await;
+    site.world.named_photo(0).await;
     let follower = Follower::start(&site.world.cluster, BACKUPS, &site.settings);
     follower.follows().await;
-    let officer = site.world.cluster.admin(0).await;
-    named_photo(&officer, 1).await;
+    let officer = &site.world.officer;
+    site.world.named_photo(1).await;
     site.refuse("PUT /foto/cadangan/log/", 403, "AccessDenied");
     officer.report(&stations()[2], [3, 2, 1], 0).await;
     follower.prints("the log is not copied").await;

@@ -1,16 +1,15 @@
 //! Backups in a bucket: taking, checking, pruning and restoring them.
 
 use kit::command::CommandOutput;
-use kit::country::stations;
 use kit::node::{self, Node};
 use kit::seaweed::Seaweed;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use tests::cluster::serve;
-use tests::pictures::{contains, pdf, sha256};
+use tests::pictures::{contains, sha256};
 use tests::program::{command, path_of, run};
 
-use super::{World, files_below, name, named_photo, object_store, report};
+use super::{World, files_below, large_pdf, name, object_store};
 
 const BACKUPS: &str = "s3://foto/cadangan";
 
@@ -69,7 +68,7 @@ async fn largest_object(world: &World, store: &Seaweed, backup: &Value) -> Strin
 async fn cluster_with_photos_is_restored_from_the_bucket_alone() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
-    let photo = named_photo(&world.cluster.admin(0).await, 0).await;
+    let photo = world.named_photo(0).await;
     let refused = back_up(&world, &store, kit::seaweed::URL).await.expect_code(5);
     assert!(refused.stderr.contains("is not empty"), "{refused:?}");
     assert_eq!(back_up(&world, &store, BACKUPS).await.expect_code(0).json()["dir"], BACKUPS);
@@ -80,13 +79,10 @@ async fn cluster_with_photos_is_restored_from_the_bucket_alone() {
 #[ignore = "needs clamd and SeaweedFS"]
 async fn incremental_bucket_backup_restores_photos_stored_on_nodes() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
-    let officer = world.cluster.admin(0).await;
     // Large enough for a multipart upload with two parts.
-    let padding = format!("({})", "x".repeat(9_000_000)).into_bytes();
-    let large = officer.upload("application/pdf", pdf("", &[padding])).await.expect_status(201).json();
-    report(&officer, &stations()[1], &large).await;
+    let large = world.named_document(1, large_pdf(9_000_000)).await;
     let first = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
-    let photos = [large, named_photo(&officer, 0).await];
+    let photos = [large, world.named_photo(0).await];
     let second = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
     assert_eq!([&first["photos"], &second["photos"]], [1, 1]);
     assert!(second["fetched_bytes"].as_u64() < second["bytes"].as_u64(), "{second}");
@@ -112,9 +108,8 @@ async fn incremental_bucket_backup_restores_photos_stored_on_nodes() {
 #[ignore = "needs clamd and SeaweedFS"]
 async fn next_backup_repairs_a_damaged_bucket_backup() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
-    let officer = world.cluster.admin(0).await;
     back_up(&world, &store, BACKUPS).await.expect_code(0);
-    let photo = named_photo(&officer, 0).await;
+    let photo = world.named_photo(0).await;
     let backup = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
     let object = largest_object(&world, &store, &backup).await;
     assert!(store.put(&object, "text/plain", b"rusak".to_vec()).await);
@@ -134,7 +129,7 @@ async fn next_backup_repairs_a_damaged_bucket_backup() {
 async fn prune_keeps_the_objects_of_a_backup_whose_manifest_arrives_damaged() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     back_up(&world, &store, BACKUPS).await.expect_code(0);
-    named_photo(&world.cluster.admin(0).await, 0).await;
+    world.named_photo(0).await;
     let backup = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
     let key = format!("cadangan/backups/{}.manifest", backup["backup"].as_str().unwrap());
     let manifest = store.get(&key).await.unwrap();
@@ -150,7 +145,7 @@ async fn failed_bucket_backup_leaves_the_earlier_backup_intact() {
     let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);
     assert!(verify(&store).await.expect_code(5).stderr.contains(BACKUPS));
     let first = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
-    named_photo(&world.cluster.admin(0).await, 0).await;
+    world.named_photo(0).await;
     let lock = format!("locks/{}", "a".repeat(32));
     assert!(store.put(&format!("cadangan/{lock}"), "text/plain", b"1".to_vec()).await);
     for refused in [back_up(&world, &store, BACKUPS).await, prune(&store).await] {

@@ -1,13 +1,11 @@
 //! Everything that Rakit asks of an object store, on two implementations of S3.
 
-use kit::country::stations;
 use kit::minio::Minio;
 use serde_json::json;
 use tests::files::text;
-use tests::pictures::pdf;
 use tests::program::{command, run};
 
-use super::{World, named_photo, object_store, report};
+use super::{World, large_pdf, object_store};
 
 const BACKUPS: &str = "s3://foto/cadangan";
 
@@ -20,18 +18,15 @@ async fn keeps_the_contract(settings: Vec<(String, String)>) {
     let checked = rakit(&["config", "check", text(&node.settings())]).await.json();
     assert!(!checked["warnings"].to_string().contains("s3://"), "{checked}");
 
-    let officer = world.cluster.admin(0).await;
     // Large enough for a multipart upload with two parts.
-    let padding = format!("({})", "x".repeat(9_000_000)).into_bytes();
-    let large = officer.upload("application/pdf", pdf("", &[padding])).await.expect_status(201).json();
-    report(&officer, &stations()[1], &large).await;
+    let large = world.named_document(1, large_pdf(9_000_000)).await;
     let data = world.data(0);
     let back_up = ["backup", BACKUPS, "--ops", &node.ops, "--photos", text(&data)];
     let first = rakit(&back_up).await;
     assert!(first.json()["photos"] == 1 && !first.stderr.contains("in no backup"), "{first:?}");
 
     world.attachments(&["move", "--to", "bucket"]).await.expect_code(0);
-    let photos = [large, named_photo(&officer, 0).await];
+    let photos = [large, world.named_photo(0).await];
     assert_eq!(world.stored(0).len(), 0);
     world.assert_served(&photos).await;
     world.attachments(&["rescan"]).await.expect_code(0);

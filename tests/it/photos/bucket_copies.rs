@@ -9,7 +9,7 @@ use tests::cluster::{Cluster, serve};
 use tests::pictures::{photo, sha256};
 use tests::wait;
 
-use super::{World, detect_suspects, key, name, named_photo, object_store, suspect_document, upload_photo};
+use super::{World, key, name, object_store, suspect_pdf};
 use crate::stored_data::{node_on, unpack_part};
 
 const TAKE_OVER: [&str; 4] = ["move", "--to", "bucket", "--take-over"];
@@ -37,9 +37,9 @@ async fn unscanned(world: &World, count: u64) -> Value {
 async fn photo_without_headers_is_served_and_repaired_and_a_withdrawn_one_stays_withdrawn() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
-    let (officer, public) = (world.cluster.admin(0).await, &world.cluster.nodes()[0].public);
-    let photos = [named_photo(&officer, 0).await, suspect_document(&officer, 1).await];
-    detect_suspects(&world, &officer).await;
+    let public = &world.cluster.nodes()[0].public;
+    let photos = [world.named_photo(0).await, world.named_document(1, suspect_pdf()).await];
+    world.detect_suspects().await;
     world.attachments(&["rescan"]).await.expect_code(3);
     for uploaded in &photos {
         copy_bytes(&store, &store, &key("photos", name(uploaded))).await;
@@ -69,8 +69,7 @@ async fn bucket_at_another_endpoint_is_refused_until_it_is_a_whole_copy() {
     let store = object_store().await;
     let second = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
-    let officer = world.cluster.admin(0).await;
-    let photos = [named_photo(&officer, 0).await];
+    let photos = [world.named_photo(0).await];
     let stranger = Cluster::alone(&std::env::temp_dir(), second.settings()).await;
     stranger.rakit(&["attachments", "move", "--to", "bucket"]).await.expect_code(0);
     drop(stranger);
@@ -80,12 +79,12 @@ async fn bucket_at_another_endpoint_is_refused_until_it_is_a_whole_copy() {
     node.environment.push(("RAKIT_BUCKET_ENDPOINT".to_owned(), second.endpoint()));
     let _process = serve(&[node]).await;
     world.cluster.ready(0).await;
-    expect_refused_upload(&officer).await;
+    expect_refused_upload(&world.officer).await;
     // Even a photo that this bucket has does not count.
     assert!(second.put(&key("photos", &sha256(b"asing")), "image/jpeg", b"asing".to_vec()).await);
     let mut body = kit::form::body(&kit::form::of_votes([90, 60, 40], 5));
     body["attachments"] = json!([sha256(b"asing")]);
-    officer.put(&stations()[1], 0, &body).await.expect_status(503);
+    world.officer.put(&stations()[1], 0, &body).await.expect_status(503);
     for (words, code) in [(&["status"][..], 3), (&TAKE_OVER[..3], 5)] {
         let refused = world.attachments(words).await.expect_code(code);
         assert!(format!("{refused:?}").contains("correct bucket.endpoint"), "{refused:?}");
@@ -99,14 +98,14 @@ async fn bucket_at_another_endpoint_is_refused_until_it_is_a_whole_copy() {
     copy_bytes(&store, &second, &key("photos", name(&photos[0]))).await;
     world.attachments(&TAKE_OVER).await.expect_code(0);
     world.assert_served(&photos).await;
-    assert!(second.has(&key("photos", name(&upload_photo(&officer, 1).await))).await);
+    assert!(second.has(&key("photos", name(&world.upload_photo(1).await))).await);
 
     // The former bucket differs only in its identity. The upload that finds this out is not acknowledged.
     copy_bytes(&store, &second, "2029/identity-v1.json").await;
-    expect_refused_upload(&officer).await;
+    expect_refused_upload(&world.officer).await;
     second.delete(&key("photos", name(&photos[0]))).await.unwrap();
     world.attachments(&[&TAKE_OVER[..], &["--accept-missing"]].concat()).await.expect_code(0);
-    upload_photo(&officer, 2).await;
+    world.upload_photo(2).await;
 }
 
 #[tokio::test]

@@ -10,9 +10,7 @@ use tests::pictures::photo;
 use tests::program::rakit;
 use tests::wait;
 
-use super::{
-    World, detect_suspects, key, name, named_photo, object_store, report, suspect_document, upload_photo,
-};
+use super::{World, key, name, object_store, report, suspect_pdf};
 
 const TAKE_OVER: [&str; 4] = ["move", "--to", "bucket", "--take-over"];
 
@@ -52,8 +50,8 @@ async fn expect_powerless(copy: &Node) {
 async fn drill_stores_no_verdict_and_takes_over_from_a_living_owner_only_with_the_flag() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
-    let (live, officer) = (&world.cluster.nodes()[0], world.cluster.admin(0).await);
-    let document = suspect_document(&officer, 0).await;
+    let live = &world.cluster.nodes()[0];
+    let document = world.named_document(0, suspect_pdf()).await;
     let [backups, target] = ["backups", "drill"].map(|name| world.cluster.folder().join(name));
     rakit(["backup", text(&backups), "--ops", &live.ops]).await.expect_code(0);
     let environment = live.environment.clone();
@@ -61,14 +59,14 @@ async fn drill_stores_no_verdict_and_takes_over_from_a_living_owner_only_with_th
     let _process = serve(std::slice::from_ref(&drill)).await;
 
     expect_alarm(&drill, "In a drill").await;
-    detect_suspects(&world, &officer).await;
+    world.detect_suspects().await;
     expect_powerless(&drill).await;
     assert_eq!(world.download(&live.public, &document).await, 200);
     attachments(live, &["status"]).await.expect_code(0);
 
     attachments(&drill, &[&TAKE_OVER[..], &["--from-living-owner"]].concat()).await.expect_code(0);
     // The new owner would delete the photo, so the former one must not acknowledge it.
-    officer.upload("image/jpeg", photo(1, (64, 48))).await.expect_problem(503, "overloaded");
+    world.officer.upload("image/jpeg", photo(1, (64, 48))).await.expect_problem(503, "overloaded");
     expect_alarm(live, "was taken over").await;
 }
 
@@ -77,15 +75,15 @@ async fn drill_stores_no_verdict_and_takes_over_from_a_living_owner_only_with_th
 async fn clone_with_the_same_epoch_removes_nothing_and_stores_no_verdict() {
     let store = object_store().await;
     let mut world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
-    let (live, officer) = (world.cluster.nodes()[0].clone(), world.cluster.admin(0).await);
-    let document = suspect_document(&officer, 0).await;
+    let live = world.cluster.nodes()[0].clone();
+    let document = world.named_document(0, suspect_pdf()).await;
     let clone = copy_of(&mut world).await;
-    let newer = named_photo(&officer, 1).await;
+    let newer = world.named_photo(1).await;
     let process = serve(std::slice::from_ref(&clone)).await;
 
     expect_alarm(&clone, "a clone of it").await;
     expect_alarm(&live, "a clone of it").await;
-    detect_suspects(&world, &officer).await;
+    world.detect_suspects().await;
     expect_powerless(&clone).await;
     assert_eq!(world.download(&live.public, &document).await, 200);
     expect_alarm(&live, "a clone of it").await;
@@ -105,9 +103,9 @@ async fn older_clone_is_detected_while_the_live_cluster_is_down() {
     let store = object_store().await;
     let mut world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
     let clone = copy_of(&mut world).await;
-    let (officer, mut index) = (world.cluster.admin(0).await, 0);
+    let mut index = 0;
     for (number, station) in (0..16).zip(kit::country::stations()) {
-        index = report(&officer, &station, &upload_photo(&officer, number).await).await;
+        index = report(&world.officer, &station, &world.upload_photo(number).await).await;
     }
     wait::until("an announcement with the last form", async || {
         let presence = store.get("2029/presence-v1/1.json").await.ok()?;

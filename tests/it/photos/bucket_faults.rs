@@ -6,11 +6,10 @@ use kit::form;
 use kit::seaweed::{KEY_ID, SECRET};
 use rustix::process::Signal;
 use serde_json::json;
-use tests::client::Officer;
 use tests::pictures::photo;
 use tests::wait;
 
-use super::{World, key, name, named_photo, object_store, report, upload_photo};
+use super::{World, key, name, object_store, report};
 
 async fn metric(world: &World, node: usize, line: &str) {
     let has = async || {
@@ -20,16 +19,16 @@ async fn metric(world: &World, node: usize, line: &str) {
 }
 
 /// Checks that uploads are refused, that the status names `cause`, and that a form without a photo is accepted.
-async fn accepts_only_forms(world: &World, officer: &Officer, station: usize, cause: &str) {
+async fn accepts_only_forms(world: &World, station: usize, cause: &str) {
     wait::until(cause, async || {
-        let refused = officer.upload("image/jpeg", photo(9, (64, 48))).await;
+        let refused = world.officer.upload("image/jpeg", photo(9, (64, 48))).await;
         refused.expect_problem(503, "overloaded");
         assert_eq!(refused.header("retry-after"), "10");
         let status = world.attachments(&["status"]).await.expect_code(3);
         status.stdout.lines().next()?.contains(cause).then_some(())
     })
     .await;
-    officer.report(&stations()[station], [90, 60, 40], 5).await;
+    world.officer.report(&stations()[station], [90, 60, 40], 5).await;
     metric(world, 0, "rakit_bucket_failing 1").await;
     assert!(world.cluster.ops(0, "/").await.unwrap().text.contains("docs/operating/bucket.md"));
 }
@@ -39,33 +38,33 @@ async fn accepts_only_forms(world: &World, officer: &Officer, station: usize, ca
 async fn forms_are_accepted_during_an_object_store_outage() {
     let mut store = object_store().await;
     let world = World::in_bucket(3, &store, &[]).await;
-    let (officer, public) = (world.cluster.admin(0).await, &world.cluster.nodes()[1].public);
-    let mut photos = vec![named_photo(&officer, 0).await, upload_photo(&officer, 1).await];
+    let public = &world.cluster.nodes()[1].public;
+    let mut photos = vec![world.named_photo(0).await, world.upload_photo(1).await];
 
     store.signal(Signal::STOP).unwrap();
     // While the object store hangs, only the node that uploaded a photo accepts a form with that photo. The other nodes
     // cannot check the photo.
     let mut body = form::body(&form::of_votes([100, 60, 40], 5));
     body["attachments"] = json!([name(&photos[1])]);
-    let other = officer.at(&world.cluster.nodes()[1].officer);
+    let other = world.officer.at(&world.cluster.nodes()[1].officer);
     other.put(&stations()[1], 0, &body).await.expect_problem(503, "no-leader");
-    report(&officer, &stations()[1], &photos[1]).await;
-    accepts_only_forms(&world, &officer, 10, "no answer within").await;
+    report(&world.officer, &stations()[1], &photos[1]).await;
+    accepts_only_forms(&world, 10, "no answer within").await;
     store.signal(Signal::CONT).unwrap();
-    photos.push(named_photo(&officer, 2).await);
+    photos.push(world.named_photo(2).await);
 
     store.kill();
-    accepts_only_forms(&world, &officer, 11, "Connection refused").await;
+    accepts_only_forms(&world, 11, "Connection refused").await;
     assert_eq!(world.download(public, &photos[0]).await, 503, "an outage is no loss");
     world.attachments(&["lost", "--json"]).await.expect_code(4);
 
     store.restart(true).await.unwrap();
     wait::until("a download", async || (world.download(public, &photos[0]).await == 200).then_some(())).await;
     // A full SeaweedFS leaves writes unanswered instead of refusing them, so the expected error is a timeout.
-    accepts_only_forms(&world, &officer, 12, "no answer within").await;
+    accepts_only_forms(&world, 12, "no answer within").await;
 
     store.restart(false).await.unwrap();
-    photos.push(named_photo(&officer, 3).await);
+    photos.push(world.named_photo(3).await);
     world.assert_served(&photos).await;
     metric(&world, 0, "rakit_bucket_failing 0").await;
     for node in world.cluster.nodes() {
@@ -84,9 +83,7 @@ async fn forms_are_accepted_during_an_object_store_outage() {
 async fn corrupt_or_missing_objects_are_reported_and_never_served() {
     let store = object_store().await;
     let world = World::in_bucket(3, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
-    let officer = world.cluster.admin(0).await;
-    let photos =
-        [named_photo(&officer, 0).await, named_photo(&officer, 1).await, named_photo(&officer, 2).await];
+    let photos = [world.named_photo(0).await, world.named_photo(1).await, world.named_photo(2).await];
     assert!(store.put(&key("photos", name(&photos[0])), "image/jpeg", photo(7, (64, 48))).await);
     store.delete(&key("photos", name(&photos[1]))).await.unwrap();
     for (position, node) in world.cluster.nodes().iter().enumerate() {
@@ -102,7 +99,7 @@ async fn corrupt_or_missing_objects_are_reported_and_never_served() {
         "{lost}"
     );
     for number in 0..2 {
-        upload_photo(&officer, number).await;
+        world.upload_photo(number).await;
     }
     world.assert_served(&photos).await;
     world.attachments(&["lost"]).await.expect_code(0);
@@ -115,10 +112,9 @@ async fn corrupt_or_missing_objects_are_reported_and_never_served() {
 async fn cluster_can_abandon_a_dead_bucket() {
     let mut store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
-    let officer = world.cluster.admin(0).await;
-    let gone = named_photo(&officer, 0).await;
+    let gone = world.named_photo(0).await;
     store.kill();
     world.attachments(&["move", "--to", "nodes", "--abandon"]).await.expect_code(0);
-    world.assert_served(&[named_photo(&officer, 1).await]).await;
+    world.assert_served(&[world.named_photo(1).await]).await;
     assert!(world.attachments(&["lost"]).await.expect_code(3).stdout.starts_with(name(&gone)));
 }

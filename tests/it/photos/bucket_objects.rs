@@ -11,7 +11,7 @@ use tests::wait;
 use tokio::net::TcpListener;
 use tokio::time::timeout;
 
-use super::{World, name, named_photo, object_store, upload_photo};
+use super::{World, name, object_store};
 use crate::proxies::{Proxy, ProxySetup, nginx};
 
 /// In place of a status: the proxy gives no answer.
@@ -66,9 +66,9 @@ impl FaultyStore {
 
     /// Stores photos with their forms, and returns them in the order of the bucket's listing.
     async fn photos(&self, count: u32) -> Vec<Value> {
-        let (officer, mut photos) = (self.world.cluster.admin(0).await, Vec::new());
+        let mut photos = Vec::new();
         for number in 0..count {
-            photos.push(named_photo(&officer, number).await);
+            photos.push(self.world.named_photo(number).await);
         }
         photos.sort_by(|left, right| name(left).cmp(name(right)));
         photos
@@ -114,7 +114,7 @@ async fn rescan_continues_past_an_unreadable_object_but_not_past_many() {
     let store = FaultyStore::start(&[]).await;
     let photos = store.photos(17).await;
     // The scrub may delete an upload that no form names at any time, so its absence is no fault.
-    store.fail(404, name(&upload_photo(&store.world.cluster.admin(0).await, 17).await));
+    store.fail(404, name(&store.world.upload_photo(17).await));
     store.world.attachments(&["rescan"]).await.expect_code(0);
     let rescan = async || {
         store.world.attachments(&["rescan", "--json"]).await.expect_code(4).json()["nodes"][0]["rescan"]
@@ -138,7 +138,7 @@ async fn rescan_continues_past_an_unreadable_object_but_not_past_many() {
 async fn move_to_nodes_copies_the_other_photos_and_waits_for_an_unreadable_one() {
     let store = FaultyStore::start(&[]).await;
     let (world, photos) = (&store.world, store.photos(10).await);
-    let unnamed = upload_photo(&world.cluster.admin(0).await, 10).await;
+    let unnamed = world.upload_photo(10).await;
     for (status, name) in [(404, name(&photos[1])), (500, name(&photos[0])), (500, name(&unnamed))] {
         store.fail(status, name);
         let mut moving = command();
@@ -161,7 +161,7 @@ async fn move_to_nodes_blames_no_photo_for_one_timeout() {
     let store = FaultyStore::start(&[]).await;
     let world = &store.world;
     // No form names the photo, so the scrub does not read it.
-    let photo = upload_photo(&world.cluster.admin(0).await, 0).await;
+    let photo = world.upload_photo(0).await;
     store.fail(HANG, name(&photo));
     let hang_once = async {
         let connection = timeout(kit::wait::PATIENCE, store.silent.accept()).await;

@@ -10,7 +10,7 @@ use tests::files::text;
 use tests::pictures::sha256;
 use tests::program::{command, rakit, run};
 
-use super::{World, name, named_photo, object_store};
+use super::{World, name, object_store};
 
 async fn publish(world: &World, store: &Seaweed, url: &str, flags: &[&str]) -> CommandOutput {
     let mut publish = command();
@@ -39,8 +39,7 @@ async fn assert_whole(world: &World, store: &Seaweed) -> Value {
 async fn publishing_to_a_bucket_is_incremental_and_keeps_unrelated_files() {
     const SITE: &str = "s3://foto/situs";
     let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);
-    let officer = world.cluster.admin(0).await;
-    let photo = format!("situs/api/v1/attachments/{}", name(&named_photo(&officer, 0).await));
+    let photo = format!("situs/api/v1/attachments/{}", name(&world.named_photo(0).await));
     assert!(publish(&world, &store, "s3://foto", &[]).await.expect_code(5).stderr.contains("is not empty"));
     let first = publish(&world, &store, SITE, &["--photos"]).await.expect_code(0).json();
     assert!(first["uploaded"] == first["files"], "{first}");
@@ -52,7 +51,7 @@ async fn publishing_to_a_bucket_is_incremental_and_keeps_unrelated_files() {
     pending["files"].as_array_mut().unwrap().retain(|line| line["path"] == "/tentang");
     assert!(store.put("situs/.pending", "application/json", pending.to_string().into_bytes()).await);
     assert!(store.put("situs/tentang/index.html", "text/html", b"lain".to_vec()).await);
-    named_photo(&officer, 1).await;
+    world.named_photo(1).await;
     world.cluster.shows(0, "/api/v1/results/ppwp/0", r#""reported":2"#).await;
     let second = publish(&world, &store, SITE, &[]).await.expect_code(0).json();
     assert!(
@@ -73,10 +72,10 @@ async fn publishing_to_a_bucket_is_incremental_and_keeps_unrelated_files() {
 async fn restored_cluster_replaces_the_prefix_only_with_take_over() {
     const SITE: &str = "s3://foto/situs";
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
-    let (old, officer) = (&world.cluster, world.cluster.admin(0).await);
+    let old = &world.cluster;
     let [backups, target, dir] = ["backups", "new", "situs-baru"].map(|name| old.folder().join(name));
     old.rakit_json(&["backup", text(&backups)]).await.expect_code(0);
-    let lost = format!("situs/api/v1/attachments/{}", name(&named_photo(&officer, 0).await));
+    let lost = format!("situs/api/v1/attachments/{}", name(&world.named_photo(0).await));
     old.shows(0, "/api/v1/results/ppwp/0", r#""reported":1"#).await;
     publish(&world, &store, SITE, &["--photos"]).await.expect_code(0);
     let before = assert_whole(&world, &store).await;

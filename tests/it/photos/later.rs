@@ -1,9 +1,8 @@
 //! Tests that a rescan with new virus signatures finds malware in photos that are already stored.
 
 use kit::country::{CONTEST, stations};
-use tests::pictures::pdf;
 
-use super::{World, object_store, report};
+use super::{World, object_store, report, suspect_pdf};
 
 #[tokio::test]
 #[ignore = "needs clamd"]
@@ -20,12 +19,10 @@ async fn one_rescan_of_the_bucket_withdraws_a_photo_at_every_node() {
 
 /// Checks that a rescan withdraws an infected file. `passes` is the expected number of nodes that run the rescan.
 async fn withdraws_infected_photos(world: &World, passes: usize) {
-    let officer = world.cluster.admin(0).await;
-    let bytes = pdf("/Lang (penanda-yang-kelak-dikenal)", &[]);
-    let uploaded = officer.upload("application/pdf", bytes.clone()).await.expect_status(201).json();
+    let uploaded = world.officer.upload("application/pdf", suspect_pdf()).await.expect_status(201).json();
     assert_eq!(uploaded["media_type"], "application/pdf");
     let path = format!("/api/v1/attachments/{}", uploaded["sha256"].as_str().unwrap());
-    let index = report(&officer, &stations()[0], &uploaded).await;
+    let index = report(&world.officer, &stations()[0], &uploaded).await;
     let page = format!("/api/v1/stations/{}/{CONTEST}", stations()[0]);
     world.cluster.everywhere(&page, index).await;
     for node in 0..3 {
@@ -36,13 +33,7 @@ async fn withdraws_infected_photos(world: &World, passes: usize) {
     assert_eq!(printed["nodes"].as_array().unwrap().len(), passes, "{printed}");
     assert_eq!(printed["nodes"][passes - 1]["rescan"]["state"], "done", "{printed}");
 
-    world.clamd.set_signature("Uji.Kelak", b"penanda-yang-kelak-dikenal").unwrap();
-    world.clamd.reload();
-    tests::wait::until("the new signature to be in use", async || {
-        let refused = officer.upload("application/pdf", bytes.clone()).await;
-        (refused.code() == "infected").then_some(())
-    })
-    .await;
+    world.detect_suspects().await;
     let printed = world.attachments(&rescan).await.expect_code(3).json();
     for node in 0..passes {
         let rescanned = &printed["nodes"][node]["rescan"];
@@ -53,7 +44,7 @@ async fn withdraws_infected_photos(world: &World, passes: usize) {
     world.clamd.set_signature("Uji.Lain", b"penanda-yang-lain").unwrap();
     world.clamd.reload();
     tests::wait::until("a repeated upload", async || {
-        (officer.upload("application/pdf", bytes.clone()).await.status == 201).then_some(())
+        (world.officer.upload("application/pdf", suspect_pdf()).await.status == 201).then_some(())
     })
     .await;
     for node in 0..3 {

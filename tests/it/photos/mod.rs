@@ -37,6 +37,8 @@ const SCAN_MS: u64 = 5_000;
 struct World {
     cluster: Cluster,
     clamd: Clamd,
+    /// The admin, signed in at the first node.
+    officer: Officer,
 }
 
 impl World {
@@ -48,9 +50,13 @@ impl World {
     async fn with(nodes: u16, mut settings: Vec<(String, String)>) -> Self {
         let clamd = Clamd::start().await.unwrap();
         settings.extend([clamd.setting(), ("RAKIT_SCANNER_DEADLINE_MS".to_owned(), SCAN_MS.to_string())]);
-        let cluster = Cluster::with_settings(&std::env::temp_dir(), nodes, settings).await;
+        Self::of(Cluster::with_settings(&std::env::temp_dir(), nodes, settings).await, clamd).await
+    }
+
+    /// Loads the sample country into a cluster that uses `clamd`, and signs in.
+    async fn of(cluster: Cluster, clamd: Clamd) -> Self {
         cluster.load(&country::VILLAGES).await;
-        Self { cluster, clamd }
+        Self { officer: cluster.admin(0).await, cluster, clamd }
     }
 
     /// Starts nodes that keep their photos in the bucket of `store`.
@@ -68,6 +74,39 @@ impl World {
     /// Fetches a node's status report, which says where photos are stored.
     async fn storage(&self, node: usize) -> Option<Value> {
         Some(self.cluster.ops(node, "/api/v1/attachments/storage").await?.json())
+    }
+
+    /// Uploads a photo that is unique for each `number`. Retries on 503, as a phone does.
+    async fn upload_photo(&self, number: u32) -> Value {
+        let answer = wait::until("an upload", async || {
+            Some(self.officer.upload("image/jpeg", photo(number, (64 + number, 48))).await)
+                .filter(|answer| answer.status != 503)
+        });
+        answer.await.expect_status(201).json()
+    }
+
+    /// Uploads a photo, and attaches it to a new form for the station at position `number`.
+    async fn named_photo(&self, number: u32) -> Value {
+        let uploaded = self.upload_photo(number).await;
+        report(&self.officer, &country::stations()[usize::try_from(number).unwrap()], &uploaded).await;
+        uploaded
+    }
+
+    /// Like [`Self::named_photo`], with a PDF.
+    async fn named_document(&self, station: usize, bytes: Vec<u8>) -> Value {
+        let uploaded = self.officer.upload("application/pdf", bytes).await.expect_status(201).json();
+        report(&self.officer, &country::stations()[station], &uploaded).await;
+        uploaded
+    }
+
+    /// Makes the scanner detect [`suspect_pdf`].
+    async fn detect_suspects(&self) {
+        self.clamd.set_signature("Uji.Tersangka", b"penanda-tersangka").unwrap();
+        self.clamd.reload();
+        wait::until("the new signature", async || {
+            (self.officer.upload("application/pdf", suspect_pdf()).await.code() == "infected").then_some(())
+        })
+        .await;
     }
 
     /// Downloads an attachment from a node's public listener, and returns the HTTP status. Panics on wrong bytes.
@@ -138,38 +177,11 @@ fn name(uploaded: &Value) -> &str {
     uploaded["sha256"].as_str().unwrap()
 }
 
-/// Uploads a photo that is unique for each `number`. Retries on 503, as a phone does.
-async fn upload_photo(officer: &Officer, number: u32) -> Value {
-    let answer = wait::until("an upload", async || {
-        Some(officer.upload("image/jpeg", photo(number, (64 + number, 48))).await)
-            .filter(|answer| answer.status != 503)
-    });
-    answer.await.expect_status(201).json()
-}
-
-/// Uploads a photo, and attaches it to a new form for the station at position `number`.
-async fn named_photo(officer: &Officer, number: u32) -> Value {
-    let uploaded = upload_photo(officer, number).await;
-    report(officer, &country::stations()[usize::try_from(number).unwrap()], &uploaded).await;
-    uploaded
-}
-
-fn suspect_bytes() -> Vec<u8> {
+fn suspect_pdf() -> Vec<u8> {
     pdf("", &[b"(penanda-tersangka)".to_vec()])
 }
 
-/// Like [`named_photo`], with a PDF that the scanner detects after [`detect_suspects`].
-async fn suspect_document(officer: &Officer, station: usize) -> Value {
-    let uploaded = officer.upload("application/pdf", suspect_bytes()).await.expect_status(201).json();
-    report(officer, &country::stations()[station], &uploaded).await;
-    uploaded
-}
-
-async fn detect_suspects(world: &World, officer: &Officer) {
-    world.clamd.set_signature("Uji.Tersangka", b"penanda-tersangka").unwrap();
-    world.clamd.reload();
-    wait::until("the new signature", async || {
-        (officer.upload("application/pdf", suspect_bytes()).await.status == 422).then_some(())
-    })
-    .await;
+/// A PDF of a little more than `bytes`.
+fn large_pdf(bytes: usize) -> Vec<u8> {
+    pdf("", &[format!("({})", "x".repeat(bytes)).into_bytes()])
 }

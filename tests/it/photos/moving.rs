@@ -9,7 +9,7 @@ use tests::pictures::sha256;
 use tests::program::{command, run};
 use tests::{client, releases, wait};
 
-use super::{World, files_below, key, name, named_photo, object_store, report, upload_photo};
+use super::{World, files_below, key, name, object_store, report};
 use crate::stored_data::{node_on, unpack};
 
 /// Starts moving the photos, then kills the command and one follower before the move ends. Returns that follower.
@@ -41,25 +41,25 @@ async fn photo_migration_to_and_from_the_bucket_survives_a_killed_node() {
     // At this rate, each node moves about four photos a second.
     settings.push(("RAKIT_ATTACHMENTS_PULL_BYTES_PER_SECOND".to_owned(), "20000".to_owned()));
     let mut world = World::with(3, settings).await;
-    let (officer, mut photos) = (world.cluster.admin(0).await, Vec::new());
+    let mut photos = Vec::new();
     for number in 0..24 {
-        photos.push(named_photo(&officer, number).await);
+        photos.push(world.named_photo(number).await);
     }
     for (number, to) in [(24, "bucket"), (27, "nodes")] {
         // Upload two photos before the move. The first is attached to a form during the move, and the second is
         // attached after the move.
-        let early = [upload_photo(&officer, number).await, upload_photo(&officer, number + 1).await];
+        let early = [world.upload_photo(number).await, world.upload_photo(number + 1).await];
         let victim = interrupt_move(&world, to).await;
         let station = |offset: usize| stations()[usize::try_from(number).unwrap() + offset].clone();
-        photos.push(named_photo(&officer, number + 2).await);
+        photos.push(world.named_photo(number + 2).await);
         world.cluster.restart(victim).await;
-        report(&officer.at(&world.cluster.nodes()[victim].officer), &station(0), &early[0]).await;
+        report(&world.officer.at(&world.cluster.nodes()[victim].officer), &station(0), &early[0]).await;
         world.assert_served(&photos).await;
         world.attachments(&["move", "--to", to]).await.expect_code(0);
         if to == "nodes" {
             store.kill();
         }
-        report(&officer, &station(1), &early[1]).await;
+        report(&world.officer, &station(1), &early[1]).await;
         photos.extend(early);
         world.assert_served(&photos).await;
         world.attachments(&["lost"]).await.expect_code(0);
@@ -67,7 +67,7 @@ async fn photo_migration_to_and_from_the_bucket_survives_a_killed_node() {
         assert!(files.eq([if to == "nodes" { photos.len() } else { 0 }; 3]), "{to}");
     }
     world.cluster.equal_state().await;
-    let audit = officer.get("/api/v1/audit?limit=1000").await.expect_status(200).text;
+    let audit = world.officer.get("/api/v1/audit?limit=1000").await.expect_status(200).text;
     assert_eq!(audit.matches("storage_changed").count(), 4, "{audit}");
 }
 
@@ -92,8 +92,7 @@ async fn photo_migration_to_nodes_reads_every_page_of_the_bucket_listing() {
 async fn photo_migration_to_nodes_waits_for_the_repair_of_a_damaged_photo() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
-    let officer = world.cluster.admin(0).await;
-    let photos = [named_photo(&officer, 0).await, named_photo(&officer, 1).await];
+    let photos = [world.named_photo(0).await, world.named_photo(1).await];
     let damaged = key("photos", name(&photos[0]));
     let intact = store.get(&damaged).await.unwrap();
     assert!(store.put(&damaged, "image/jpeg", b"rusak".to_vec()).await);

@@ -1,12 +1,11 @@
 //! Membership changes check the photos of a node that runs an earlier release.
 
 use kit::clamd::Clamd;
-use kit::country;
 use kit::node::Node;
 use tests::cluster::Cluster;
 use tests::releases;
 
-use super::{files_below, name, named_photo};
+use super::{World, files_below, name};
 use crate::joining::join;
 
 #[tokio::test]
@@ -15,8 +14,8 @@ async fn node_of_an_earlier_release_has_all_photos_after_its_promotion() {
     let release = releases::newest();
     let (program, clamd) = (release.program(), Clamd::start().await.unwrap());
     let cluster = Cluster::create(&std::env::temp_dir(), 1, vec![clamd.setting()], Some(release.level)).await;
-    cluster.load(&country::VILLAGES).await;
-    let photo = named_photo(&cluster.admin(0).await, 0).await;
+    let world = World::of(cluster, clamd).await;
+    let (cluster, photo) = (&world.cluster, world.named_photo(0).await);
 
     let invitation = cluster.folder().join("invitation.json");
     let host = cluster.invite(&invitation, &[]).await;

@@ -29,9 +29,8 @@ async fn photo_stored_in_a_bucket_is_sanitized_and_served_by_every_node() {
 
 /// Uploads, attaches and downloads one photo. Each node must then have `files_each` photo files on its own disk.
 async fn keeps_the_contract(world: &World, files_each: usize) {
-    let officer = world.cluster.admin(0).await;
     let came = photo(1, (640, 480));
-    let uploaded = officer.upload("image/jpeg", came.clone()).await.expect_status(201).json();
+    let uploaded = world.officer.upload("image/jpeg", came.clone()).await.expect_status(201).json();
     assert_eq!(
         (uploaded["media_type"].as_str(), uploaded["scan"].as_str()),
         (Some("image/jpeg"), Some("clean"))
@@ -40,7 +39,7 @@ async fn keeps_the_contract(world: &World, files_each: usize) {
     for node in 0..3 {
         world.cluster.public(node, &path).await.expect_problem(404, "not-found");
     }
-    let other = officer.at(&world.cluster.nodes()[1].officer);
+    let other = world.officer.at(&world.cluster.nodes()[1].officer);
     let index = report(&other, &stations()[0], &uploaded).await;
 
     let page = format!("/api/v1/stations/{}/{CONTEST}", stations()[0]);
