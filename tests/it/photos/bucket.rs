@@ -52,8 +52,7 @@ async fn move_to_a_bucket_needs_bucket_settings() {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn scrub_removes_only_unreferenced_uploads() {
-    let store = object_store().await;
-    let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
+    let (store, world) = World::with_bucket(1, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
     let foreign = sha256(b"asing");
     let foreign =
         [format!("2029-lain/photos/{}/{foreign}", &foreign[..2]), "2029/photos/ab/catatan".to_owned()];
@@ -187,8 +186,7 @@ async fn only_requests_for_an_image_are_redirected_to_the_cdn() {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn new_nodes_serve_photos_from_the_bucket_without_local_copies() {
-    let store = object_store().await;
-    let world = World::in_bucket(3, &store, &[]).await;
+    let (store, world) = World::with_bucket(3, &[]).await;
     let cluster = &world.cluster;
     // This PDF is too large for a node to hold in memory while a client downloads it.
     let large = world.named_document(1, large_pdf(600_000)).await;
@@ -210,8 +208,7 @@ async fn new_nodes_serve_photos_from_the_bucket_without_local_copies() {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
-    let store = object_store().await;
-    let world = World::in_bucket(1, &store, &[]).await;
+    let (store, world) = World::with_bucket(1, &[]).await;
     let old = &world.cluster;
     let path = |name: &str| old.folder().join(name).to_str().unwrap().to_owned();
     let in_backup = world.named_photo(0).await;

@@ -13,15 +13,13 @@ use kit::wait::PATIENCE;
 use rustix::process::Signal;
 use tests::files::text;
 use tests::follower::Follower;
-use tests::program::{command, run};
 use tests::{process, wait};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Command;
 
-use super::{World, large_pdf};
+use super::{BACKUPS, World, large_pdf};
 
-const BACKUPS: &str = "s3://foto/cadangan";
 const SLOW_DOWN: Action = Action::Refuse(503, "SlowDown");
 /// More failures in a row than the short retries of a node outlast.
 const FAILURES: u32 = 5;
@@ -69,7 +67,6 @@ async fn forward(client: TcpStream, store: String, rule: Rule) -> io::Result<()>
 struct Site {
     world: World,
     store: Minio,
-    settings: Vec<(String, String)>,
     rule: Rule,
 }
 
@@ -91,7 +88,7 @@ impl Site {
                 tokio::spawn(forward(client, address.clone(), Arc::clone(&shared)));
             }
         });
-        Self { world: World::with(1, Vec::new()).await, store, settings, rule }
+        Self { world: World::beside(settings).await, store, rule }
     }
 
     fn answer(&self, rule: impl FnMut(&str) -> Action + Send + 'static) {
@@ -105,36 +102,9 @@ impl Site {
         );
     }
 
-    fn command(&self, words: &[&str]) -> Command {
-        let mut command = command();
-        command.args(words).arg("--json").envs(self.settings.clone());
-        command
-    }
-
-    async fn rakit(&self, words: &[&str]) -> CommandOutput {
-        run(&mut self.command(words)).await
-    }
-
-    fn backup_command(&self) -> Command {
-        let ops = &self.world.cluster.nodes()[0].ops;
-        self.command(&["backup", BACKUPS, "--ops", ops, "--photos", text(&self.world.data(0))])
-    }
-
-    async fn back_up(&self) -> CommandOutput {
-        run(&mut self.backup_command()).await
-    }
-
-    async fn verify(&self) -> CommandOutput {
-        self.rakit(&["backup", "verify", BACKUPS]).await
-    }
-
-    async fn prune(&self) -> CommandOutput {
-        self.rakit(&["backup", "prune", BACKUPS, "--keep", "1"]).await
-    }
-
     async fn check(&self) -> CommandOutput {
         let file = self.world.cluster.nodes()[0].settings();
-        self.rakit(&["config", "check", text(&file), "--set", &format!("bucket.url={BACKUPS}")]).await
+        self.world.rakit(&["config", "check", text(&file), "--set", &format!("bucket.url={BACKUPS}")]).await
     }
 
     /// Reports a form with an attachment of two parts.
@@ -171,11 +141,11 @@ async fn backup_outlasts_throttling_and_lost_connections_at_every_step() {
         *count -= 1;
         *action
     });
-    let taken = site.back_up().await.expect_code(0);
+    let taken = site.world.back_up().await.expect_code(0);
     assert!(taken.stderr.contains("retrying for up to 5 minutes"), "{taken:?}");
     assert_eq!(faults.lock().unwrap().map(|(_, _, count)| count), [0; 7], "every fault has occurred");
     assert!(!site.has_locks().await);
-    assert_eq!(site.verify().await.expect_code(0).json()["photos"], 1);
+    assert_eq!(site.world.verify().await.expect_code(0).json()["photos"], 1);
 }
 
 /// Runs `command` until the store throttles a request whose head has `part`, and then sends it `signal`.
@@ -198,21 +168,23 @@ async fn interrupt(site: &Site, mut command: Command, part: &'static str, signal
 #[ignore = "needs clamd and MinIO"]
 async fn signal_ends_backup_and_prune_and_releases_their_lock() {
     let site = Site::start().await;
-    site.back_up().await.expect_code(0);
+    site.world.back_up().await.expect_code(0);
     site.world.named_photo(0).await;
-    let stopped = interrupt(&site, site.backup_command(), "PUT /foto/cadangan/objects/", Signal::TERM).await;
+    let stopped =
+        interrupt(&site, site.world.backup_command(BACKUPS), "PUT /foto/cadangan/objects/", Signal::TERM)
+            .await;
     assert!(stopped.code == 4 && stopped.stderr.contains("stopped by SIGTERM"), "{stopped:?}");
     assert!(!site.has_locks().await);
 
     // Photos are copied after the lock is released.
-    let mut backup = site.backup_command();
+    let mut backup = site.world.backup_command(BACKUPS);
     backup.env("TMPDIR", site.world.cluster.folder());
     interrupt(&site, backup, "PUT /foto/cadangan/blobs/", Signal::TERM).await.expect_code(-1);
 
-    let prune = site.command(&["backup", "prune", BACKUPS, "--keep", "1"]);
+    let prune = site.world.command(&["backup", "prune", BACKUPS, "--keep", "1"]);
     interrupt(&site, prune, "DELETE /foto/cadangan/backups/", Signal::INT).await.expect_code(4);
     assert!(!site.has_locks().await);
-    site.prune().await.expect_code(0);
+    site.world.prune().await.expect_code(0);
 }
 
 #[tokio::test]
@@ -228,47 +200,47 @@ async fn backups_work_under_object_lock_with_a_key_that_cannot_delete() {
             Action::Refuse(400, "MissingContentMD5")
         }
     });
-    let with_all_rights = site.settings.clone();
-    site.settings.extend(site.store.key_without_delete().await.unwrap());
+    let with_all_rights = site.world.store_settings.clone();
+    site.world.store_settings.extend(site.store.key_without_delete().await.unwrap());
     let checked = site.check().await.expect_code(0);
     assert!(checked.stdout.contains("this key cannot delete"), "{checked:?}");
-    site.settings.push(("RAKIT_BUCKET_URL".to_owned(), BACKUPS.to_owned()));
+    site.world.store_settings.push(("RAKIT_BUCKET_URL".to_owned(), BACKUPS.to_owned()));
     let file = site.world.cluster.nodes()[0].settings();
-    let for_photos = site.rakit(&["config", "check", text(&file)]).await.expect_code(5);
+    let for_photos = site.world.rakit(&["config", "check", text(&file)]).await.expect_code(5);
     assert!(for_photos.stdout.contains("this key cannot delete"), "{for_photos:?}");
-    site.settings.pop();
+    site.world.store_settings.pop();
 
     site.report_large().await;
-    site.back_up().await.expect_code(0);
+    site.world.back_up().await.expect_code(0);
     site.world.named_photo(0).await;
-    site.back_up().await.expect_code(0);
-    let refused = site.prune().await.expect_code(5);
+    site.world.back_up().await.expect_code(0);
+    let refused = site.world.prune().await.expect_code(5);
     assert!(refused.stderr.contains("a key that may delete"), "{refused:?}");
-    site.back_up().await.expect_code(0);
-    assert_eq!(site.verify().await.expect_code(0).json()["photos"], 2);
+    site.world.back_up().await.expect_code(0);
+    assert_eq!(site.world.verify().await.expect_code(0).json()["photos"], 2);
     let headers = site.store.request("foto/cadangan/FORMAT", &["--head"]).await.unwrap();
     assert!(headers.contains("COMPLIANCE"), "{headers}");
 
     assert!(site.has_locks().await);
-    site.settings = with_all_rights;
-    site.prune().await.expect_code(0);
+    site.world.store_settings = with_all_rights;
+    site.world.prune().await.expect_code(0);
     assert!(!site.has_locks().await);
-    assert_eq!(site.verify().await.expect_code(0).json()["forms"], 2);
+    assert_eq!(site.world.verify().await.expect_code(0).json()["forms"], 2);
 }
 
 #[tokio::test]
 #[ignore = "needs clamd and MinIO"]
 async fn backups_survive_an_expired_format_and_archived_objects() {
     let site = Site::start().await;
-    site.back_up().await.expect_code(0);
+    site.world.back_up().await.expect_code(0);
     site.store.request("foto/cadangan/FORMAT", &["-X", "DELETE"]).await.unwrap();
-    for done in [site.verify().await, site.prune().await, site.back_up().await] {
+    for done in [site.world.verify().await, site.world.prune().await, site.world.back_up().await] {
         assert!(done.code == 0 && done.stderr.contains("cadangan/FORMAT is missing"), "{done:?}");
     }
     assert_eq!(site.store.request("foto/cadangan/FORMAT", &[]).await.unwrap(), "rakit backup format 1\n");
 
     site.refuse("GET /foto/cadangan/objects/", 403, "InvalidObjectState");
-    let refused = site.verify().await.expect_code(5);
+    let refused = site.world.verify().await.expect_code(5);
     assert!(refused.stderr.contains("is archived and cannot be read"), "{refused:?}");
 
     // Every object is archived until it is written again.
@@ -284,9 +256,9 @@ async fn backups_survive_an_expired_format_and_archived_objects() {
         _ => Action::Pass,
     });
     site.world.named_photo(0).await;
-    let taken = site.back_up().await.expect_code(0).json();
+    let taken = site.world.back_up().await.expect_code(0).json();
     assert_eq!(taken["fetched_bytes"], taken["bytes"]);
-    assert_eq!(site.verify().await.expect_code(0).json()["backup"], taken["backup"]);
+    assert_eq!(site.world.verify().await.expect_code(0).json()["backup"], taken["backup"]);
 }
 
 #[tokio::test]
@@ -298,23 +270,23 @@ async fn config_check_fails_exactly_where_a_backup_fails() {
         site.refuse(part, 501, "NotImplemented");
         let refused = site.check().await.expect_code(5);
         assert!(refused.stdout.contains(cause), "{refused:?}");
-        site.back_up().await.expect_code(4);
+        site.world.back_up().await.expect_code(4);
     }
     site.refuse("\r\nrange: ", 501, "NotImplemented");
     let checked = site.check().await.expect_code(0);
     assert!(checked.stdout.contains("range requests fail"), "{checked:?}");
-    site.back_up().await.expect_code(0);
-    assert_eq!(site.verify().await.expect_code(0).json()["photos"], 1);
+    site.world.back_up().await.expect_code(0);
+    assert_eq!(site.world.verify().await.expect_code(0).json()["photos"], 1);
 }
 
 #[tokio::test]
 #[ignore = "needs clamd and MinIO"]
 async fn follower_stores_log_and_photos_under_object_lock_with_a_key_that_cannot_delete() {
     let mut site = Site::with(Minio::start_locked(&std::env::temp_dir()).await.unwrap()).await;
-    let with_all_rights = site.settings.clone();
-    site.settings.extend(site.store.key_without_delete().await.unwrap());
+    let with_all_rights = site.world.store_settings.clone();
+    site.world.store_settings.extend(site.store.key_without_delete().await.unwrap());
     site.world.named_photo(0).await;
-    let follower = Follower::start(&site.world.cluster, BACKUPS, &site.settings);
+    let follower = Follower::start(&site.world.cluster, BACKUPS, &site.world.store_settings);
     follower.follows().await;
     let officer = &site.world.officer;
     site.world.named_photo(1).await;
@@ -326,22 +298,23 @@ async fn follower_stores_log_and_photos_under_object_lock_with_a_key_that_cannot
         follower.stores(officer.report(station, [3, 2, 1], 0).await).await;
     }
     wait::until("both photos", async || {
-        (site.verify().await.expect_code(0).json()["photos"] == 2).then_some(())
+        (site.world.verify().await.expect_code(0).json()["photos"] == 2).then_some(())
     })
     .await;
     assert_eq!(follower.stop(Signal::TERM).await, Some(0));
 
-    let follower = Follower::start(&site.world.cluster, BACKUPS, &site.settings);
+    let follower = Follower::start(&site.world.cluster, BACKUPS, &site.world.store_settings);
     let listed = follower.stores(officer.report(&stations()[6], [3, 2, 1], 0).await).await;
     assert_eq!(listed["log"][0]["files"], 1, "{listed}");
     follower.stop(Signal::KILL).await;
     let target = site.world.cluster.folder().join("restored");
-    let made = site.rakit(&["restore", BACKUPS, "--cluster-dir", text(&target)]).await.expect_code(0).json();
+    let made =
+        site.world.rakit(&["restore", BACKUPS, "--cluster-dir", text(&target)]).await.expect_code(0).json();
     assert_eq!([&made["forms"], &made["photos"], &made["photos_lost"]], [7, 2, 0], "{made}");
 
-    site.back_up().await.expect_code(0);
-    site.prune().await.expect_code(5);
-    site.settings = with_all_rights;
-    assert_eq!(site.prune().await.expect_code(0).json()["log_files"], 1);
-    assert_eq!(site.verify().await.expect_code(0).json()["forms"], 7);
+    site.world.back_up().await.expect_code(0);
+    site.world.prune().await.expect_code(5);
+    site.world.store_settings = with_all_rights;
+    assert_eq!(site.world.prune().await.expect_code(0).json()["log_files"], 1);
+    assert_eq!(site.world.verify().await.expect_code(0).json()["forms"], 7);
 }

@@ -1,47 +1,26 @@
 //! Backups in a bucket: taking, checking, pruning and restoring them.
 
-use kit::command::CommandOutput;
 use kit::node::{self, Node};
 use kit::seaweed::Seaweed;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use tests::cluster::serve;
 use tests::pictures::{contains, sha256};
-use tests::program::{command, path_of, run};
+use tests::program::{path_of, run};
 
-use super::{World, files_below, large_pdf, name, object_store};
-
-const BACKUPS: &str = "s3://foto/cadangan";
-
-async fn rakit(store: &Seaweed, words: &[&str]) -> CommandOutput {
-    run(command().args(words).arg("--json").envs(store.settings())).await
-}
-
-async fn back_up(world: &World, store: &Seaweed, url: &str) -> CommandOutput {
-    let data = world.data(0);
-    rakit(store, &["backup", url, "--ops", &world.cluster.nodes()[0].ops, "--photos", data.to_str().unwrap()])
-        .await
-}
-
-async fn verify(store: &Seaweed) -> CommandOutput {
-    rakit(store, &["backup", "verify", BACKUPS]).await
-}
-
-async fn prune(store: &Seaweed) -> CommandOutput {
-    rakit(store, &["backup", "prune", BACKUPS, "--keep", "1"]).await
-}
+use super::{BACKUPS, World, files_below, large_pdf, name};
 
 /// Destroys the cluster and restores a new one from the bucket. The new cluster must serve these photos.
-async fn assert_restores(world: &World, store: &Seaweed, photos: &[Value]) {
+async fn assert_restores(world: &World, photos: &[Value]) {
     world.cluster.kill(0).await;
     std::fs::remove_dir_all(world.data(0)).unwrap();
     let (dir, port) = (world.cluster.folder().join("new"), kit::ports::free(1).unwrap().to_string());
     let words =
         ["restore", BACKUPS, "--cluster-dir", dir.to_str().unwrap(), "--nodes", "1", "--base-port", &port];
-    let restored = rakit(store, &words).await.expect_code(0);
+    let restored = world.rakit(&words).await.expect_code(0);
     assert_eq!(restored.json()["forms"], photos.len());
     let new = node::parse(&path_of("rakit"), &restored.stdout).unwrap().remove(0);
-    let new = Node { environment: store.settings(), ..new };
+    let new = Node { environment: world.store_settings.clone(), ..new };
     let _process = serve(std::slice::from_ref(&new)).await;
     for uploaded in photos {
         assert_eq!(world.download(&new.public, uploaded).await, 200);
@@ -56,7 +35,7 @@ async fn largest_object(world: &World, store: &Seaweed, backup: &Value) -> Strin
     let frame = world.cluster.http().get(address).send().await.unwrap().bytes().await.unwrap();
     assert_eq!(sha256(&frame), backup["sha256"]);
     let dir = world.cluster.folder().join("lokal");
-    back_up(world, store, dir.to_str().unwrap()).await.expect_code(0);
+    run(&mut world.backup_command(dir.to_str().unwrap())).await.expect_code(0);
     let files = files_below(&dir.join("objects")).into_iter().map(|file| std::fs::read(file).unwrap());
     let shared = files.filter(|bytes| contains(&frame, &Sha256::digest(bytes)));
     let hash = sha256(&shared.max_by_key(Vec::len).unwrap());
@@ -66,96 +45,94 @@ async fn largest_object(world: &World, store: &Seaweed, backup: &Value) -> Strin
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn cluster_with_photos_is_restored_from_the_bucket_alone() {
-    let store = object_store().await;
-    let world = World::in_bucket(1, &store, &[]).await;
+    let (_store, world) = World::with_bucket(1, &[]).await;
     let photo = world.named_photo(0).await;
-    let refused = back_up(&world, &store, kit::seaweed::URL).await.expect_code(5);
+    let refused = run(&mut world.backup_command(kit::seaweed::URL)).await.expect_code(5);
     assert!(refused.stderr.contains("is not empty"), "{refused:?}");
-    assert_eq!(back_up(&world, &store, BACKUPS).await.expect_code(0).json()["dir"], BACKUPS);
-    assert_restores(&world, &store, &[photo]).await;
+    assert_eq!(world.back_up().await.expect_code(0).json()["dir"], BACKUPS);
+    assert_restores(&world, &[photo]).await;
 }
 
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn incremental_bucket_backup_restores_photos_stored_on_nodes() {
-    let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
+    let (store, world) = World::beside_store().await;
     // Large enough for a multipart upload with two parts.
     let large = world.named_document(1, large_pdf(9_000_000)).await;
-    let first = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
+    let first = world.back_up().await.expect_code(0).json();
     let photos = [large, world.named_photo(0).await];
-    let second = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
+    let second = world.back_up().await.expect_code(0).json();
     assert_eq!([&first["photos"], &second["photos"]], [1, 1]);
     assert!(second["fetched_bytes"].as_u64() < second["bytes"].as_u64(), "{second}");
-    let list = async || {
-        rakit(&store, &["backup", "list", BACKUPS]).await.json()["backups"].as_array().unwrap().len()
-    };
-    rakit(&store, &["backup", "prune", BACKUPS, "--keep", "1", "--dry-run"]).await.expect_code(0);
+    let list =
+        async || world.rakit(&["backup", "list", BACKUPS]).await.json()["backups"].as_array().unwrap().len();
+    world.rakit(&["backup", "prune", BACKUPS, "--keep", "1", "--dry-run"]).await.expect_code(0);
     assert_eq!(list().await, 2);
     let strays = ["objects/ab/catatan", "backups/x.manifest~", "blobs/abc/x~", "locks/lain"]
         .map(|key| format!("cadangan/{key}"));
     for key in &strays {
         assert!(store.put(key, "text/plain", b"asing".to_vec()).await);
     }
-    let pruned = prune(&store).await.expect_code(0).json();
+    let pruned = world.prune().await.expect_code(0).json();
     assert!(pruned["removed"][0] == first["backup"] && pruned["freed_bytes"].as_u64() > Some(0), "{pruned}");
     assert!(list().await == 1 && store.has(&strays[0]).await && store.has(&strays[3]).await);
-    let verified = verify(&store).await.expect_code(0).json();
+    let verified = world.verify().await.expect_code(0).json();
     assert!(verified["sha256"] == second["sha256"] && verified["photos"] == 2, "{verified}");
-    assert_restores(&world, &store, &photos).await;
+    assert_restores(&world, &photos).await;
 }
 
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn next_backup_repairs_a_damaged_bucket_backup() {
-    let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
-    back_up(&world, &store, BACKUPS).await.expect_code(0);
+    let (store, world) = World::beside_store().await;
+    world.back_up().await.expect_code(0);
     let photo = world.named_photo(0).await;
-    let backup = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
+    let backup = world.back_up().await.expect_code(0).json();
     let object = largest_object(&world, &store, &backup).await;
     assert!(store.put(&object, "text/plain", b"rusak".to_vec()).await);
-    for refused in [verify(&store).await, prune(&store).await] {
+    for refused in [world.verify().await, world.prune().await] {
         assert!(refused.code == 1 && refused.stderr.contains(&object["cadangan/".len()..]), "{refused:?}");
     }
-    back_up(&world, &store, BACKUPS).await.expect_code(0);
-    verify(&store).await.expect_code(0);
+    world.back_up().await.expect_code(0);
+    world.verify().await.expect_code(0);
     let key = format!("blobs/{}/{}", &name(&photo)[..3], name(&photo));
     assert!(store.put(&format!("cadangan/{key}"), "text/plain", vec![7; 2_000]).await);
-    let refused = verify(&store).await.expect_code(1);
+    let refused = world.verify().await.expect_code(1);
     assert!(refused.stderr.contains(&format!("{BACKUPS}/{key}")), "{refused:?}");
 }
 
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn prune_keeps_the_objects_of_a_backup_whose_manifest_arrives_damaged() {
-    let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
-    back_up(&world, &store, BACKUPS).await.expect_code(0);
+    let (store, world) = World::beside_store().await;
+    world.back_up().await.expect_code(0);
     world.named_photo(0).await;
-    let backup = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
+    let backup = world.back_up().await.expect_code(0).json();
     let key = format!("cadangan/backups/{}.manifest", backup["backup"].as_str().unwrap());
     let manifest = store.get(&key).await.unwrap();
     assert!(store.put(&key, "text/plain", b"rusak".to_vec()).await);
-    assert_eq!(prune(&store).await.expect_code(0).json()["freed_bytes"], 0);
+    assert_eq!(world.prune().await.expect_code(0).json()["freed_bytes"], 0);
     assert!(store.put(&key, "text/plain", manifest).await);
-    assert_eq!(verify(&store).await.expect_code(0).json()["sha256"], backup["sha256"]);
+    assert_eq!(world.verify().await.expect_code(0).json()["sha256"], backup["sha256"]);
 }
 
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn failed_bucket_backup_leaves_the_earlier_backup_intact() {
-    let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);
-    assert!(verify(&store).await.expect_code(5).stderr.contains(BACKUPS));
-    let first = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
+    let (mut store, world) = World::beside_store().await;
+    assert!(world.verify().await.expect_code(5).stderr.contains(BACKUPS));
+    let first = world.back_up().await.expect_code(0).json();
     world.named_photo(0).await;
     let lock = format!("locks/{}", "a".repeat(32));
     assert!(store.put(&format!("cadangan/{lock}"), "text/plain", b"1".to_vec()).await);
-    for refused in [back_up(&world, &store, BACKUPS).await, prune(&store).await] {
+    for refused in [world.back_up().await, world.prune().await] {
         assert!(refused.code == 5 && refused.stderr.contains(&lock), "{refused:?}");
     }
     store.delete(&format!("cadangan/{lock}")).await.unwrap();
     store.kill();
-    assert!(back_up(&world, &store, BACKUPS).await.expect_code(4).stderr.contains("Connection refused"));
+    assert!(world.back_up().await.expect_code(4).stderr.contains("Connection refused"));
     store.restart(false).await.unwrap();
-    assert_eq!(verify(&store).await.expect_code(0).json()["sha256"], first["sha256"]);
+    assert_eq!(world.verify().await.expect_code(0).json()["sha256"], first["sha256"]);
     for (url, cause) in [("s3://foto/../lain", "must look like"), (BACKUPS, "RAKIT_BUCKET_ENDPOINT")] {
         let refused = tests::program::rakit(["backup", "list", url]).await.expect_code(2);
         assert!(refused.stderr.contains(cause), "{refused:?}");

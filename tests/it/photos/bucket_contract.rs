@@ -3,26 +3,19 @@
 use kit::minio::Minio;
 use serde_json::json;
 use tests::files::text;
-use tests::program::{command, run};
 
 use super::{World, large_pdf, object_store};
 
-const BACKUPS: &str = "s3://foto/cadangan";
-
 async fn keeps_the_contract(settings: Vec<(String, String)>) {
-    let world = World::with(1, settings.clone()).await;
+    let world = World { store_settings: settings.clone(), ..World::with(1, settings).await };
     let node = &world.cluster.nodes()[0];
-    let rakit = async |words: &[&str]| {
-        run(command().args(words).arg("--json").envs(settings.clone())).await.expect_code(0)
-    };
+    let rakit = async |words: &[&str]| world.rakit(words).await.expect_code(0);
     let checked = rakit(&["config", "check", text(&node.settings())]).await.json();
     assert!(!checked["warnings"].to_string().contains("s3://"), "{checked}");
 
     // Large enough for a multipart upload with two parts.
     let large = world.named_document(1, large_pdf(9_000_000)).await;
-    let data = world.data(0);
-    let back_up = ["backup", BACKUPS, "--ops", &node.ops, "--photos", text(&data)];
-    let first = rakit(&back_up).await;
+    let first = world.back_up().await.expect_code(0);
     assert!(first.json()["photos"] == 1 && !first.stderr.contains("in no backup"), "{first:?}");
 
     world.attachments(&["move", "--to", "bucket"]).await.expect_code(0);
@@ -32,11 +25,11 @@ async fn keeps_the_contract(settings: Vec<(String, String)>) {
     world.attachments(&["rescan"]).await.expect_code(0);
     world.attachments(&["lost"]).await.expect_code(0);
 
-    let second = rakit(&back_up).await;
+    let second = world.back_up().await.expect_code(0);
     assert!(second.stderr.contains("the photos in s3://foto/2029 are in no backup"), "{second:?}");
-    let pruned = rakit(&["backup", "prune", BACKUPS, "--keep", "1"]).await.json();
+    let pruned = world.prune().await.expect_code(0).json();
     assert_eq!(pruned["removed"], json!([first.json()["backup"]]));
-    let verified = rakit(&["backup", "verify", BACKUPS]).await.json();
+    let verified = world.verify().await.expect_code(0).json();
     assert!(verified["forms"] == 2 && verified["photos"] == 1, "{verified}");
 
     let site = world.cluster.folder().join("situs");

@@ -35,8 +35,7 @@ async fn unscanned(world: &World, count: u64) -> Value {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn photo_without_headers_is_served_and_repaired_and_a_withdrawn_one_stays_withdrawn() {
-    let store = object_store().await;
-    let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
+    let (store, world) = World::with_bucket(1, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
     let public = &world.cluster.nodes()[0].public;
     let photos = [world.named_photo(0).await, world.named_document(1, suspect_pdf()).await];
     world.detect_suspects().await;

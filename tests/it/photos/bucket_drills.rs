@@ -10,7 +10,7 @@ use tests::pictures::photo;
 use tests::program::rakit;
 use tests::wait;
 
-use super::{World, key, name, object_store, report, suspect_pdf};
+use super::{World, key, name, report, suspect_pdf};
 
 const TAKE_OVER: [&str; 4] = ["move", "--to", "bucket", "--take-over"];
 
@@ -48,8 +48,7 @@ async fn expect_powerless(copy: &Node) {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn drill_stores_no_verdict_and_takes_over_from_a_living_owner_only_with_the_flag() {
-    let store = object_store().await;
-    let world = World::in_bucket(1, &store, &[]).await;
+    let (store, world) = World::with_bucket(1, &[]).await;
     let live = &world.cluster.nodes()[0];
     let document = world.named_document(0, suspect_pdf()).await;
     let [backups, target] = ["backups", "drill"].map(|name| world.cluster.folder().join(name));
@@ -73,8 +72,7 @@ async fn drill_stores_no_verdict_and_takes_over_from_a_living_owner_only_with_th
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn clone_with_the_same_epoch_removes_nothing_and_stores_no_verdict() {
-    let store = object_store().await;
-    let mut world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
+    let (store, mut world) = World::with_bucket(1, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
     let live = world.cluster.nodes()[0].clone();
     let document = world.named_document(0, suspect_pdf()).await;
     let clone = copy_of(&mut world).await;
@@ -100,8 +98,7 @@ async fn clone_with_the_same_epoch_removes_nothing_and_stores_no_verdict() {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn older_clone_is_detected_while_the_live_cluster_is_down() {
-    let store = object_store().await;
-    let mut world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
+    let (store, mut world) = World::with_bucket(1, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
     let clone = copy_of(&mut world).await;
     let mut index = 0;
     for (number, station) in (0..16).zip(kit::country::stations()) {
@@ -122,8 +119,7 @@ async fn older_clone_is_detected_while_the_live_cluster_is_down() {
 #[ignore = "needs clamd and SeaweedFS"]
 async fn clone_of_a_running_machine_is_detected_by_its_higher_index() {
     const PRESENCE: &str = "2029/presence-v1/1.json";
-    let store = object_store().await;
-    let world = World::in_bucket(1, &store, &[]).await;
+    let (store, world) = World::with_bucket(1, &[]).await;
     let mut presence: serde_json::Value = wait::until("an announcement", async || {
         serde_json::from_slice(&store.get(PRESENCE).await.ok()?).ok()
     })

@@ -9,7 +9,7 @@ use serde_json::json;
 use tests::pictures::photo;
 use tests::wait;
 
-use super::{World, key, name, object_store, report};
+use super::{World, key, name, report};
 
 async fn metric(world: &World, node: usize, line: &str) {
     let has = async || {
@@ -36,8 +36,7 @@ async fn accepts_only_forms(world: &World, station: usize, cause: &str) {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn forms_are_accepted_during_an_object_store_outage() {
-    let mut store = object_store().await;
-    let world = World::in_bucket(3, &store, &[]).await;
+    let (mut store, world) = World::with_bucket(3, &[]).await;
     let public = &world.cluster.nodes()[1].public;
     let mut photos = vec![world.named_photo(0).await, world.upload_photo(1).await];
 
@@ -81,8 +80,7 @@ async fn forms_are_accepted_during_an_object_store_outage() {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn corrupt_or_missing_objects_are_reported_and_never_served() {
-    let store = object_store().await;
-    let world = World::in_bucket(3, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
+    let (store, world) = World::with_bucket(3, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
     let photos = [world.named_photo(0).await, world.named_photo(1).await, world.named_photo(2).await];
     assert!(store.put(&key("photos", name(&photos[0])), "image/jpeg", photo(7, (64, 48))).await);
     store.delete(&key("photos", name(&photos[1]))).await.unwrap();
@@ -110,8 +108,7 @@ async fn corrupt_or_missing_objects_are_reported_and_never_served() {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn cluster_can_abandon_a_dead_bucket() {
-    let mut store = object_store().await;
-    let world = World::in_bucket(1, &store, &[]).await;
+    let (mut store, world) = World::with_bucket(1, &[]).await;
     let gone = world.named_photo(0).await;
     store.kill();
     world.attachments(&["move", "--to", "nodes", "--abandon"]).await.expect_code(0);

@@ -12,12 +12,12 @@ use tests::program::{command, rakit, run};
 
 use super::{World, name, object_store};
 
-async fn publish(world: &World, store: &Seaweed, url: &str, flags: &[&str]) -> CommandOutput {
-    let mut publish = command();
-    publish.args(["publish", "--json", "--upload", url, "--depth", "station"]);
+const SITE: &str = "s3://foto/situs";
+
+async fn publish(world: &World, url: &str, flags: &[&str]) -> CommandOutput {
+    let mut publish = world.command(&["publish", "--upload", url, "--depth", "station"]);
     publish.args(["--public", &world.cluster.nodes()[0].public]);
-    publish.arg("--dir").arg(world.cluster.folder().join("situs"));
-    run(publish.args(flags).envs(store.settings())).await
+    run(publish.arg("--dir").arg(world.cluster.folder().join("situs")).args(flags)).await
 }
 
 /// Checks that the bucket has every file of the manifest, with the listed type and hash. Returns the manifest.
@@ -37,11 +37,10 @@ async fn assert_whole(world: &World, store: &Seaweed) -> Value {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn publishing_to_a_bucket_is_incremental_and_keeps_unrelated_files() {
-    const SITE: &str = "s3://foto/situs";
-    let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);
+    let (mut store, world) = World::beside_store().await;
     let photo = format!("situs/api/v1/attachments/{}", name(&world.named_photo(0).await));
-    assert!(publish(&world, &store, "s3://foto", &[]).await.expect_code(5).stderr.contains("is not empty"));
-    let first = publish(&world, &store, SITE, &["--photos"]).await.expect_code(0).json();
+    assert!(publish(&world, "s3://foto", &[]).await.expect_code(5).stderr.contains("is not empty"));
+    let first = publish(&world, SITE, &["--photos"]).await.expect_code(0).json();
     assert!(first["uploaded"] == first["files"], "{first}");
     let manifest = assert_whole(&world, &store).await;
     assert!(store.has(&photo).await && store.put("situs/catatan.html", "text/html", b"asing".to_vec()).await);
@@ -53,7 +52,7 @@ async fn publishing_to_a_bucket_is_incremental_and_keeps_unrelated_files() {
     assert!(store.put("situs/tentang/index.html", "text/html", b"lain".to_vec()).await);
     world.named_photo(1).await;
     world.cluster.shows(0, "/api/v1/results/ppwp/0", r#""reported":2"#).await;
-    let second = publish(&world, &store, SITE, &[]).await.expect_code(0).json();
+    let second = publish(&world, SITE, &[]).await.expect_code(0).json();
     assert!(
         second["published"] == true && second["uploaded"].as_u64() < second["files"].as_u64(),
         "{second}"
@@ -61,23 +60,22 @@ async fn publishing_to_a_bucket_is_incremental_and_keeps_unrelated_files() {
     assert!(assert_whole(&world, &store).await["index"].as_u64() > manifest["index"].as_u64());
     assert!(!store.has(&photo).await && store.has("situs/catatan.html").await);
 
-    let other = World::with(1, Vec::new()).await;
-    assert!(publish(&other, &store, SITE, &[]).await.expect_code(5).stderr.contains("holds cluster"));
+    let other = World::beside(store.settings()).await;
+    assert!(publish(&other, SITE, &[]).await.expect_code(5).stderr.contains("holds cluster"));
     store.kill();
-    publish(&world, &store, SITE, &[]).await.expect_code(4);
+    publish(&world, SITE, &[]).await.expect_code(4);
 }
 
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn restored_cluster_replaces_the_prefix_only_with_take_over() {
-    const SITE: &str = "s3://foto/situs";
-    let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
+    let (store, world) = World::beside_store().await;
     let old = &world.cluster;
     let [backups, target, dir] = ["backups", "new", "situs-baru"].map(|name| old.folder().join(name));
     old.rakit_json(&["backup", text(&backups)]).await.expect_code(0);
     let lost = format!("situs/api/v1/attachments/{}", name(&world.named_photo(0).await));
     old.shows(0, "/api/v1/results/ppwp/0", r#""reported":1"#).await;
-    publish(&world, &store, SITE, &["--photos"]).await.expect_code(0);
+    publish(&world, SITE, &["--photos"]).await.expect_code(0);
     let before = assert_whole(&world, &store).await;
     assert!(store.has(&lost).await);
 
@@ -92,7 +90,7 @@ async fn restored_cluster_replaces_the_prefix_only_with_take_over() {
     run(again.args(["--take-over", live])).await.expect_code(0);
     assert_ne!(assert_whole(&world, &store).await["cluster"], before["cluster"]);
     assert!(!store.has(&lost).await);
-    assert!(publish(&world, &store, SITE, &[]).await.expect_code(5).stderr.contains("holds cluster"));
+    assert!(publish(&world, SITE, &[]).await.expect_code(5).stderr.contains("holds cluster"));
 }
 
 #[tokio::test]

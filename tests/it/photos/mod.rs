@@ -28,17 +28,23 @@ use kit::seaweed::{Seaweed, key};
 use serde_json::{Value, json};
 use tests::client::{Officer, send};
 use tests::cluster::Cluster;
+use tests::files::text;
 use tests::pictures::{pdf, photo, sha256};
+use tests::program::{command, run};
 use tests::wait;
+use tokio::process::Command;
 
 /// Timeout of a virus scan. It is short because some tests wait until it expires.
 const SCAN_MS: u64 = 5_000;
+const BACKUPS: &str = "s3://foto/cadangan";
 
 struct World {
     cluster: Cluster,
     clamd: Clamd,
     /// The admin, signed in at the first node.
     officer: Officer,
+    /// The environment with which commands reach an object store.
+    store_settings: Vec<(String, String)>,
 }
 
 impl World {
@@ -56,7 +62,7 @@ impl World {
     /// Loads the sample country into a cluster that uses `clamd`, and signs in.
     async fn of(cluster: Cluster, clamd: Clamd) -> Self {
         cluster.load(&country::VILLAGES).await;
-        Self { officer: cluster.admin(0).await, cluster, clamd }
+        Self { officer: cluster.admin(0).await, cluster, clamd, store_settings: Vec::new() }
     }
 
     /// Starts nodes that keep their photos in the bucket of `store`.
@@ -64,7 +70,53 @@ impl World {
         let more = settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         let world = Self::with(nodes, store.settings().into_iter().chain(more).collect()).await;
         world.attachments(&["move", "--to", "bucket"]).await.expect_code(0);
-        world
+        Self { store_settings: store.settings(), ..world }
+    }
+
+    /// [`Self::in_bucket`] with a new object store.
+    async fn with_bucket(nodes: u16, settings: &[(&str, &str)]) -> (Seaweed, Self) {
+        let store = object_store().await;
+        let world = Self::in_bucket(nodes, &store, settings).await;
+        (store, world)
+    }
+
+    /// Starts one node that keeps its photos on disk. Only commands reach the store.
+    async fn beside(store_settings: Vec<(String, String)>) -> Self {
+        Self { store_settings, ..Self::with(1, Vec::new()).await }
+    }
+
+    /// [`Self::beside`] a new object store.
+    async fn beside_store() -> (Seaweed, Self) {
+        let store = object_store().await;
+        let world = Self::beside(store.settings()).await;
+        (store, world)
+    }
+
+    /// A command that reaches the object store and prints JSON.
+    fn command(&self, words: &[&str]) -> Command {
+        let mut command = command();
+        command.args(words).arg("--json").envs(self.store_settings.clone());
+        command
+    }
+
+    async fn rakit(&self, words: &[&str]) -> CommandOutput {
+        run(&mut self.command(words)).await
+    }
+
+    fn backup_command(&self, url: &str) -> Command {
+        self.command(&["backup", url, "--ops", &self.cluster.nodes()[0].ops, "--photos", text(&self.data(0))])
+    }
+
+    async fn back_up(&self) -> CommandOutput {
+        run(&mut self.backup_command(BACKUPS)).await
+    }
+
+    async fn verify(&self) -> CommandOutput {
+        self.rakit(&["backup", "verify", BACKUPS]).await
+    }
+
+    async fn prune(&self) -> CommandOutput {
+        self.rakit(&["backup", "prune", BACKUPS, "--keep", "1"]).await
     }
 
     async fn attachments(&self, words: &[&str]) -> CommandOutput {

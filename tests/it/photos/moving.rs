@@ -74,8 +74,7 @@ async fn photo_migration_to_and_from_the_bucket_survives_a_killed_node() {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn photo_migration_to_nodes_reads_every_page_of_the_bucket_listing() {
-    let store = object_store().await;
-    let world = World::in_bucket(1, &store, &[]).await;
+    let (store, world) = World::with_bucket(1, &[]).await;
     let contents =
         (0_u32..).map(|number| number.to_string()).filter(|text| sha256(text.as_bytes()).starts_with("ab"));
     for content in contents.take(1_100) {
@@ -90,8 +89,7 @@ async fn photo_migration_to_nodes_reads_every_page_of_the_bucket_listing() {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn photo_migration_to_nodes_waits_for_the_repair_of_a_damaged_photo() {
-    let store = object_store().await;
-    let world = World::in_bucket(1, &store, &[]).await;
+    let (store, world) = World::with_bucket(1, &[]).await;
     let photos = [world.named_photo(0).await, world.named_photo(1).await];
     let damaged = key("photos", name(&photos[0]));
     let intact = store.get(&damaged).await.unwrap();
