@@ -34,10 +34,8 @@ async fn me(http: &Client, base: &str, token: &str) -> u16 {
 /// Waits until every node refuses a token.
 async fn refused_everywhere(cluster: &Cluster, token: &str) {
     for base in bases(cluster) {
-        wait::until("the token to be dead", async || {
-            (me(cluster.http(), &base, token).await == 401).then_some(())
-        })
-        .await;
+        wait::until_true("the token to be dead", async || me(cluster.http(), &base, token).await == 401)
+            .await;
     }
 }
 
@@ -126,8 +124,8 @@ async fn form_workflow_can_use_a_different_node_for_each_step() {
     let ended = send_write(ended.header("Idempotency-Key", Uuid::new_v4().to_string())).await;
     assert_eq!(ended.status, 204, "{ended:?}");
     for base in &bases {
-        wait::until("the reader to be out", async || {
-            (reader.at(base).get("/api/v1/me").await.status == 401).then_some(())
+        wait::until_true("the reader to be out", async || {
+            reader.at(base).get("/api/v1/me").await.status == 401
         })
         .await;
     }

@@ -78,9 +78,9 @@ async fn node_picks_the_certificate_by_server_name() {
         std::fs::copy(renewed.join(name), cluster.nodes()[0].dir.join("tls").join(name)).unwrap();
     }
     public_authority(folder.path()).await;
-    wait::until("both new certificates", async || {
+    wait::until_true("both new certificates", async || {
         let now = (fingerprint(&cluster, 0, "server").await, fingerprint(&cluster, 0, "common").await);
-        (now.0 != before.0 && now.1 != before.1).then_some(())
+        now.0 != before.0 && now.1 != before.1
     })
     .await;
     assert_eq!(app().await, 200);

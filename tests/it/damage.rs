@@ -120,7 +120,7 @@ async fn node_refuses_to_start_and_identifies_the_damaged_file() {
     let mark = || fs::read(directory.join("data/SYNCED")).unwrap();
     let earlier = mark();
     report(&cluster, leader, 19..20).await;
-    wait::until("a newer mark", async || (mark() != earlier).then_some(())).await;
+    wait::until_true("a newer mark", async || mark() != earlier).await;
     cluster.kill(damaged).await;
     let saved = cluster.folder().join("saved");
     for part in ["data", "tls"] {

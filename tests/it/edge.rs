@@ -9,7 +9,7 @@ use kit::country::{CONTEST, stations};
 use kit::node::Node;
 use kit::process::Process;
 use reqwest::header::LINK;
-use tests::client::{Answer, send};
+use tests::client::{Answer, get_until_ok, send};
 use tests::cluster::Cluster;
 use tests::program::rakit;
 use tests::wait;
@@ -26,12 +26,9 @@ struct World {
 impl World {
     async fn new() -> Self {
         let cluster = Cluster::with_register().await;
-        let invitation = cluster.folder().join("invitation.json");
-        let host = cluster.invite(&invitation, &["--edge"]).await;
-        let edge = cluster.guest("edge", true);
-        join(&edge, &invitation, &[]).await.expect_code(0);
-        assert_eq!(host.guest().await.unwrap(), 4);
-        let world = Self { _process: edge.start().unwrap(), cluster, edge };
+        let (edge, process) = cluster.start_guest("edge", true).await;
+        assert_eq!(edge.id, 4);
+        let world = Self { _process: process, cluster, edge };
         world.shows(0).await;
         world
     }
@@ -49,10 +46,6 @@ impl World {
             (answer.json()["totals"]["votes"]["100025"].as_u64()? == votes).then_some(())
         })
         .await;
-    }
-
-    async fn readiness(&self, path: &str) -> Option<Answer> {
-        send(self.cluster.http().get(format!("{}{path}", self.edge.ops))).await.ok()
     }
 }
 
@@ -76,9 +69,8 @@ async fn serves_everything(world: &World) {
         "/api/v1/changes",
         "/pemilu/hhcw/ppwp.json",
     ] {
-        let answer =
-            wait::until(path, async || Some(world.get(path).await).filter(|answer| answer.status == 200));
-        assert_eq!(answer.await.header("rakit-node"), "4", "{path}");
+        let answer = get_until_ok(world.cluster.http(), &format!("{}{path}", world.edge.public)).await;
+        assert_eq!(answer.header("rakit-node"), "4", "{path}");
     }
     let events = format!("{}/api/v1/events?contest={CONTEST}&region=0", world.edge.public);
     let mut events = world.cluster.http().get(events).send().await.expect("an answer").bytes_stream();
@@ -103,11 +95,9 @@ async fn edge_serves_public_reads_but_not_officers() {
 
     // An edge has no officer listener, and its readiness check says so.
     assert!(TcpStream::connect(world.edge.officer.trim_start_matches("https://")).is_err());
-    let ready = wait::until("the edge to be ready", async || {
-        world.readiness("/readyz").await.filter(|answer| answer.status == 200)
-    });
-    ready.await;
-    let officers = world.readiness("/readyz/officer").await.expect("an answer");
+    let (http, ops) = (world.cluster.http(), &world.edge.ops);
+    get_until_ok(http, &format!("{ops}/readyz")).await;
+    let officers = send(http.get(format!("{ops}/readyz/officer"))).await.expect("an answer");
     assert!(officers.status == 503 && officers.text.contains("[-]role"), "{officers:?}");
     let status = world.get("/api/v1/status").await.json();
     let own = status["nodes"].as_array().unwrap().iter().find(|node| node["id"] == 4);

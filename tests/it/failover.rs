@@ -80,8 +80,8 @@ async fn killed_leader_loses_no_acknowledged_write() {
 
     let writing = join_all((0..WRITERS).map(|writer| write_share(&officers, writer, &acknowledged)));
     let killing = async {
-        wait::until("the work to be under way", async || {
-            (acknowledged.load(Ordering::Relaxed) >= KILL_AFTER).then_some(())
+        wait::until_true("the work to be under way", async || {
+            acknowledged.load(Ordering::Relaxed) >= KILL_AFTER
         })
         .await;
         let before = acknowledged.load(Ordering::Relaxed);

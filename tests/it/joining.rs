@@ -5,7 +5,6 @@ use std::path::Path;
 use kit::command::CommandOutput;
 use kit::country::{CONTEST, stations};
 use kit::node::Node;
-use tests::client::send;
 use tests::cluster::Cluster;
 use tests::program::run;
 use tests::wait;
@@ -44,10 +43,8 @@ async fn node_can_join_become_a_voter_rejoin_and_leave() {
     wait::until("node 4 as a voter", async || role(&cluster, 4).await.filter(|role| role == "voter")).await;
     officer.report(&stations()[0], [30, 20, 10], 1).await;
     let url = format!("{}/api/v1/results/{CONTEST}/0?consistency=linearizable", guest.public);
-    let read = wait::until("a linearizable read at the new node", async || {
-        send(cluster.http().get(&url)).await.ok().filter(|answer| answer.status == 200)
-    });
-    assert_eq!(read.await.json()["totals"]["votes"]["100025"], 30);
+    let read = wait::until_ok(cluster.http(), &url).await;
+    assert_eq!(read.json()["totals"]["votes"]["100025"], 30);
 
     // `join --again` is refused while the node's process is still running.
     let refused = join(&guest, &invitation, &["--again"]).await.expect_code(5);

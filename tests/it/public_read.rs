@@ -47,17 +47,13 @@ async fn responses_report_their_age_and_are_cacheable() {
     let path = format!("/api/v1/results/{CONTEST}/31");
     let mut tags = Vec::new();
     for node in 0..3 {
-        let answer = wait::until("results of a province", async || {
-            let answer = cluster.public(node, &path).await;
-            (answer.status == 200).then_some(answer)
-        })
-        .await;
+        let url = format!("{}{path}", cluster.nodes()[node].public);
+        let answer = wait::until_ok(cluster.http(), &url).await;
         for header in ["rakit-node", "rakit-index", "rakit-leader-age-ms", "request-id", "etag"] {
             assert!(!answer.header(header).is_empty(), "{header} is missing: {answer:?}");
         }
         assert_eq!(answer.header("access-control-allow-origin"), "*");
         let tag = answer.header("etag").to_owned();
-        let url = format!("{}{path}", cluster.nodes()[node].public);
         let again = send(cluster.http().get(&url).header("If-None-Match", &tag)).await.unwrap();
         assert_eq!((again.status, again.text.as_str()), (304, ""), "{again:?}");
         let head = send(cluster.http().head(&url)).await.unwrap();

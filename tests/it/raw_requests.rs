@@ -325,8 +325,7 @@ async fn fast_path_validates_and_honours_request_headers() {
         head
     };
     let two_lines = "Host: x\r\nAccept-Encoding: compress\r\nAccept-Encoding: gzip";
-    wait::until("a compressed page", async || ask(two_lines).await.contains("encoding: gzip").then_some(()))
-        .await;
+    wait::until_true("a compressed page", async || ask(two_lines).await.contains("encoding: gzip")).await;
     for (lines, status) in
         [("Host: a b/c", 400), ("Host: x\r\nIf-Match: \"0\"", 412), ("Host: [::1]:80\r\nIf-Match: *", 200)]
     {

@@ -66,10 +66,10 @@ async fn five_voters_survive_a_site_lead_from_it_again_and_keep_sites_in_a_resto
     let mut processes = serve(&nodes).await;
     let health = health_with(&nodes, &["a", "a", "b", "b", "c"]).await;
     assert_eq!(health["sites"]["survives"], true, "{health}");
-    wait::until("round trips between and within the sites", async || {
+    wait::until_true("round trips between and within the sites", async || {
         let status = operate(&nodes, &["status"]).await.stdout;
         let parts = ["with every acknowledged form and photo", "a to a", "a to b", "a to c", "b to c"];
-        parts.iter().all(|part| status.contains(part)).then_some(())
+        parts.iter().all(|part| status.contains(part))
     })
     .await;
 

@@ -300,8 +300,8 @@ impl Cluster {
 
     /// Raises the feature level to the highest one that the nodes' release supports.
     pub async fn raise_level_fully(&self) {
-        wait::until("the newest level", async || {
-            self.rakit(&["level", "raise", "--all", "--yes"]).await.done().then_some(())
+        wait::until_true("the newest level", async || {
+            self.rakit(&["level", "raise", "--all", "--yes"]).await.done()
         })
         .await;
     }
@@ -338,10 +338,7 @@ impl Cluster {
 
     /// Waits until the given health check of a node passes.
     pub async fn healthy(&self, node: usize, check: &str) {
-        wait::until(&format!("{check} of node {node}"), async || {
-            self.ops(node, check).await.filter(|answer| answer.status == 200)
-        })
-        .await;
+        wait::until_ok(&self.http, &format!("{}{check}", self.nodes[node].ops)).await;
     }
 
     /// Waits until every node has applied `index`, then returns each node's answer for `path`.
@@ -349,13 +346,8 @@ impl Cluster {
         let mut answers = Vec::new();
         for node in 0..self.nodes().len() {
             let joint = if path.contains('?') { '&' } else { '?' };
-            let path = format!("{path}{joint}min_index={index}");
-            let answer = wait::until(&format!("{path} at node {node}"), async || {
-                let url = format!("{}{path}", self.nodes()[node].public);
-                client::send(self.http.get(url)).await.ok().filter(|answer| answer.status == 200)
-            })
-            .await;
-            answers.push(answer.json());
+            let url = format!("{}{path}{joint}min_index={index}", self.nodes[node].public);
+            answers.push(wait::until_ok(&self.http, &url).await.json());
         }
         answers
     }
@@ -405,14 +397,7 @@ pub async fn serve(nodes: &[Node]) -> Vec<Process> {
 
 /// Waits until a node that belongs to no `Cluster` is ready.
 pub async fn ready(node: &Node) {
-    let http = client::trusting(&[]);
-    wait::until(&format!("{} to be ready", node.ops), async || {
-        client::send(http.get(format!("{}/readyz", node.ops)))
-            .await
-            .ok()
-            .filter(|answer| answer.status == 200)
-    })
-    .await;
+    wait::until_ok(&client::trusting(&[]), &format!("{}/readyz", node.ops)).await;
 }
 
 /// Prints the tail of every log file below `folder`, except those in database directories.

@@ -35,7 +35,7 @@ impl Follower {
 
     /// Waits until the follower has printed `part`.
     pub async fn prints(&self, part: &str) {
-        wait::until(part, async || fs::read_to_string(&self.log).unwrap().contains(part).then_some(())).await;
+        wait::until_true(part, async || fs::read_to_string(&self.log).unwrap().contains(part)).await;
     }
 
     /// Waits until the follower has a full backup and reads the log.

@@ -25,7 +25,7 @@ pub fn runs(pid: i32) -> bool {
 
 /// Waits for the end of a process.
 pub async fn gone(pid: i32) {
-    wait::until(&format!("the end of process {pid}"), async || (!runs(pid)).then_some(())).await;
+    wait::until_true(&format!("the end of process {pid}"), async || !runs(pid)).await;
 }
 
 /// Processor time a process has used so far, user and system, in milliseconds.

@@ -14,6 +14,11 @@ pub async fn until_within<T>(patience: Duration, what: &str, ask: impl AsyncFnMu
     poll(patience, ask).await.unwrap_or_else(|| panic!("waited {} s in vain for: {what}", patience.as_secs()))
 }
 
+/// Polls until a condition holds. Panics with `what` after [`PATIENCE`].
+pub async fn until_true(what: &str, mut holds: impl AsyncFnMut() -> bool) {
+    until(what, async || holds().await.then_some(())).await;
+}
+
 /// Waits until the signed note at `url` has `signers` signatures. If `entries` is given, the note must also state that
 /// log size. Callers should wait for all nodes' signatures, not just a quorum. A note with only a quorum can disappear
 /// again while some node has yet to announce its key.

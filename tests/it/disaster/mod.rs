@@ -117,7 +117,7 @@ async fn backed_up_under_load(cluster: &Cluster) -> (PathBuf, Value, Vec<Receipt
     let (done, stop) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
     let officer = cluster.admin(1).await;
     let writing = tokio::spawn(report_on(officer, Arc::clone(&done), Arc::clone(&stop)));
-    wait::until("forms to come in", async || (done.load(Ordering::Relaxed) >= 10).then_some(())).await;
+    wait::until_true("forms to come in", async || done.load(Ordering::Relaxed) >= 10).await;
     let kept = cluster.folder().join("backups");
     let file = cluster.file_path();
     let from = ["--cluster", text(&file)];

@@ -62,12 +62,12 @@ async fn scrub_removes_only_unreferenced_uploads() {
     let (named, unnamed, late) =
         (world.named_photo(0).await, world.upload_photo(1).await, world.upload_photo(2).await);
     let is_in = async |folder, uploaded| store.has(&key(folder, name(uploaded))).await;
-    wait::until("the late one in the trash", async || (!is_in("photos", &late).await).then_some(())).await;
+    wait::until_true("the late one in the trash", async || !is_in("photos", &late).await).await;
     report(&world.officer, &stations()[2], &late).await;
-    wait::until("an empty trash", async || {
+    wait::until_true("an empty trash", async || {
         let left =
             [is_in("photos", &unnamed).await, is_in("trash", &unnamed).await, is_in("trash", &late).await];
-        (left == [false; 3]).then_some(())
+        left == [false; 3]
     })
     .await;
     assert!(is_in("photos", &named).await && is_in("photos", &late).await);
@@ -148,8 +148,7 @@ async fn node_follows_its_credentials_file_but_keeps_a_working_key() {
     world.officer.upload("image/jpeg", photo(1, (64, 48))).await.expect_status(503);
     write(SECRET);
     world.upload_photo(1).await;
-    wait::until("the end of the alarm", async || world.attachments(&["status"]).await.done().then_some(()))
-        .await;
+    wait::until_true("the end of the alarm", async || world.attachments(&["status"]).await.done()).await;
 }
 
 #[tokio::test]
@@ -186,7 +185,7 @@ async fn only_requests_for_an_image_are_redirected_to_the_cdn() {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn new_nodes_serve_photos_from_the_bucket_without_local_copies() {
-    let (store, world) = World::with_bucket(3, &[]).await;
+    let (_store, world) = World::with_bucket(3, &[]).await;
     let cluster = &world.cluster;
     // This PDF is too large for a node to hold in memory while a client downloads it.
     let large = world.named_document(1, large_pdf(600_000)).await;
@@ -196,10 +195,7 @@ async fn new_nodes_serve_photos_from_the_bucket_without_local_copies() {
     cluster.rakit(&["node", "replace", "3", "4"]).await.expect_code(0);
     for (guest, _) in &guests {
         for uploaded in &photos {
-            wait::until("a photo", async || {
-                (world.download(&guest.public, uploaded).await == 200).then_some(())
-            })
-            .await;
+            wait::until_true("a photo", async || world.download(&guest.public, uploaded).await == 200).await;
         }
         assert!(!guest.dir.join("data/blobs").exists(), "{}", guest.dir.display());
     }
@@ -241,12 +237,9 @@ async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
 
     old.kill(0).await;
     attachments(&["move", "--to", "bucket", "--take-over"]).await.expect_code(0);
-    wait::until("the scrub of the new owner", async || {
-        store.has(&key("trash", name(&newer))).await.then_some(())
-    })
-    .await;
-    wait::until("the end of the alarm", async || (attachments(&["status"]).await.code == 0).then_some(()))
+    wait::until_true("the scrub of the new owner", async || store.has(&key("trash", name(&newer))).await)
         .await;
+    wait::until_true("the end of the alarm", async || attachments(&["status"]).await.code == 0).await;
     // `--take-over` is refused if the bucket has no owner file, for example because the bucket is empty.
     store.delete("2029/owner-v1.json").await.unwrap();
     let refused = attachments(&["move", "--to", "bucket", "--take-over"]).await.expect_code(5);

@@ -157,7 +157,7 @@ async fn interrupt(site: &Site, mut command: Command, part: &'static str, signal
         if head.contains(part) { SLOW_DOWN } else { Action::Pass }
     });
     let child = command.spawn().unwrap();
-    wait::until(part, async || is_throttled.load(Ordering::Relaxed).then_some(())).await;
+    wait::until_true(part, async || is_throttled.load(Ordering::Relaxed)).await;
     process::signal(i32::try_from(child.id().unwrap()).unwrap(), signal);
     let ended = finish(child, PATIENCE).await.unwrap();
     site.answer(|_| Action::Pass);
@@ -297,10 +297,8 @@ async fn follower_stores_log_and_photos_under_object_lock_with_a_key_that_cannot
     for station in &stations()[3..6] {
         follower.stores(officer.report(station, [3, 2, 1], 0).await).await;
     }
-    wait::until("both photos", async || {
-        (site.world.verify().await.expect_code(0).json()["photos"] == 2).then_some(())
-    })
-    .await;
+    wait::until_true("both photos", async || site.world.verify().await.expect_code(0).json()["photos"] == 2)
+        .await;
     assert_eq!(follower.stop(Signal::TERM).await, Some(0));
 
     let follower = Follower::start(&site.world.cluster, BACKUPS, &site.world.store_settings);

@@ -133,7 +133,7 @@ async fn bucket_chosen_at_level_9_gets_an_identity_only_from_its_owner() {
     assert!(!store.has("2029/identity-v1.json").await);
 
     write("owner", json!({"cluster": recorded["backup"]["cluster"], "epoch": 1})).await;
-    wait::until("an identity", async || store.has("2029/identity-v1.json").await.then_some(())).await;
+    wait::until_true("an identity", async || store.has("2029/identity-v1.json").await).await;
     is_refused(false).await;
     write("identity", json!({"id": "0b".repeat(16)})).await;
     is_refused(true).await;

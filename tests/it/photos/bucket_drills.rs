@@ -126,9 +126,9 @@ async fn clone_of_a_running_machine_is_detected_by_its_higher_index() {
     .await;
     // The clone has the same process and generation. Like a node, it repeats an announcement that was overwritten.
     presence["index"] = 1_000_000.into();
-    wait::until("a report of the clone", async || {
+    wait::until_true("a report of the clone", async || {
         assert!(store.put(PRESENCE, "application/json", presence.to_string().into_bytes()).await);
-        store.has("2029/clone-v1.json").await.then_some(())
+        store.has("2029/clone-v1.json").await
     })
     .await;
     expect_alarm(&world.cluster.nodes()[0], "a clone of it").await;

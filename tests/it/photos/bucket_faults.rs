@@ -58,7 +58,7 @@ async fn forms_are_accepted_during_an_object_store_outage() {
     world.attachments(&["lost", "--json"]).await.expect_code(4);
 
     store.restart(true).await.unwrap();
-    wait::until("a download", async || (world.download(public, &photos[0]).await == 200).then_some(())).await;
+    wait::until_true("a download", async || world.download(public, &photos[0]).await == 200).await;
     // A full SeaweedFS leaves writes unanswered instead of refusing them, so the expected error is a timeout.
     accepts_only_forms(&world, 12, "no answer within").await;
 

@@ -79,7 +79,7 @@ impl FaultyStore {
         let log = || fs::read_to_string(&self.world.cluster.nodes()[0].log).unwrap();
         let is_failure =
             |line: &str| line.contains("attachments cannot be moved now") && line.contains(cause);
-        wait::until("a failed pass", async || log().lines().any(is_failure).then_some(())).await;
+        wait::until_true("a failed pass", async || log().lines().any(is_failure)).await;
         assert_eq!(self.failure(cause).await["done"], false);
     }
 

@@ -103,8 +103,8 @@ async fn scanner_fails(world: &mut World, officer: &Officer) {
     // Kill the scanner while an upload is waiting for its scan.
     let uploading = officer.upload("image/jpeg", good.clone());
     let killing = async {
-        tests::wait::until("an upload to be on its way to the scanner", async || {
-            world.clamd.has_client().then_some(())
+        tests::wait::until_true("an upload to be on its way to the scanner", async || {
+            world.clamd.has_client()
         })
         .await;
         world.clamd.signal(Signal::KILL).unwrap();

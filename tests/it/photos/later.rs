@@ -43,8 +43,8 @@ async fn withdraws_infected_photos(world: &World, passes: usize) {
     // A scanner without that signature accepts the file again. That must not clear the finding.
     world.clamd.set_signature("Uji.Lain", b"penanda-yang-lain").unwrap();
     world.clamd.reload();
-    tests::wait::until("a repeated upload", async || {
-        (world.officer.upload("application/pdf", suspect_pdf()).await.status == 201).then_some(())
+    tests::wait::until_true("a repeated upload", async || {
+        world.officer.upload("application/pdf", suspect_pdf()).await.status == 201
     })
     .await;
     for node in 0..3 {

@@ -155,8 +155,8 @@ impl World {
     async fn detect_suspects(&self) {
         self.clamd.set_signature("Uji.Tersangka", b"penanda-tersangka").unwrap();
         self.clamd.reload();
-        wait::until("the new signature", async || {
-            (self.officer.upload("application/pdf", suspect_pdf()).await.code() == "infected").then_some(())
+        wait::until_true("the new signature", async || {
+            self.officer.upload("application/pdf", suspect_pdf()).await.code() == "infected"
         })
         .await;
     }

@@ -98,8 +98,7 @@ async fn photo_migration_to_nodes_waits_for_the_repair_of_a_damaged_photo() {
     moving.args(["attachments", "move", "--to", "nodes", "--cluster"]).arg(world.cluster.file_path());
     let running = moving.kill_on_drop(true).spawn().unwrap();
     let log = || fs::read_to_string(&world.cluster.nodes()[0].log).unwrap();
-    wait::until("a failed pass", async || log().contains("attachments cannot be moved now").then_some(()))
-        .await;
+    wait::until_true("a failed pass", async || log().contains("attachments cannot be moved now")).await;
     let status = world.storage(0).await.unwrap();
     assert!(status["done"] == false && status["moved"] == 1, "{status}");
     assert!(status["failure"].as_str().unwrap().contains(name(&photos[0])), "{status}");

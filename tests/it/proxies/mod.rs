@@ -48,11 +48,8 @@ pub(crate) async fn nodes() -> Cluster {
     let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned()));
     let cluster = Cluster::with_settings(&std::env::temp_dir(), NODES_WANTED, settings.to_vec()).await;
     cluster.load(&country::VILLAGES).await;
-    for node in 0..NODES {
-        wait::until("the nation's page at every node", async || {
-            (cluster.public(node, &page()).await.status == 200).then_some(())
-        })
-        .await;
+    for node in cluster.nodes() {
+        wait::until_ok(cluster.http(), &format!("{}{}", node.public, page())).await;
     }
     cluster
 }

@@ -107,9 +107,9 @@ async fn read_until(stream: &mut Response, received: &mut String, words: &str) {
 pub(super) async fn log_files_pass_unchanged(cluster: &Cluster, proxy: &Proxy) {
     let http = cluster.http();
     let entries = async |count: &str| {
-        wait::until(&format!("a checkpoint of {count} entries"), async || {
+        wait::until_true(&format!("a checkpoint of {count} entries"), async || {
             let answer = proxy.get(http, "/log/checkpoint").await;
-            (answer.status == 200 && answer.text.lines().nth(1) == Some(count)).then_some(())
+            answer.status == 200 && answer.text.lines().nth(1) == Some(count)
         })
         .await;
     };
@@ -121,16 +121,16 @@ pub(super) async fn log_files_pass_unchanged(cluster: &Cluster, proxy: &Proxy) {
 
     for path in ["/log/keys", "/log/tile/0/000.p/2", "/log/tile/entries/000.p/2", "/log/forms/000.p/2"] {
         let passed = proxy.get(http, path).await.expect_status(200);
-        wait::until(&format!("the same {path} at a node"), async || {
+        wait::until_true(&format!("the same {path} at a node"), async || {
             let own = cluster.public(0, path).await;
             let same = |name| own.header(name) == passed.header(name);
-            (own.text == passed.text && same("content-type") && same("cache-control")).then_some(())
+            own.text == passed.text && same("content-type") && same("cache-control")
         })
         .await;
     }
     for path in ["/log/tile/0/000.p/2", "/log/checkpoint"] {
-        wait::until(&format!("{path} from the cache"), async || {
-            proxy.get(http, path).await.header("cache-status").contains("; hit").then_some(())
+        wait::until_true(&format!("{path} from the cache"), async || {
+            proxy.get(http, path).await.header("cache-status").contains("; hit")
         })
         .await;
     }
@@ -158,9 +158,9 @@ pub(super) async fn clients_are_limited_separately(cluster: &Cluster, proxy: &Pr
     let authority = std::fs::read(cluster.authority_path()).expect("the authority's certificate");
     let stranger = trusting_from(&authority, IpAddr::from([127, 0, 0, 5]));
     let base = proxy.officers();
-    wait::until("a stranger to be refused", async || {
+    wait::until_true("a stranger to be refused", async || {
         let answer = Officer::try_login(&stranger, &base, ADMIN, "sandi-salah").await.expect("an answer");
-        (answer.status == 429).then_some(())
+        answer.status == 429
     })
     .await;
     Officer::login(cluster.http(), &base, ADMIN, PASSWORD).await;
@@ -172,10 +172,8 @@ pub(super) async fn readers_survive_a_killed_node(cluster: &Cluster, proxy: &Pro
     let reading =
         join_all((0..READERS).map(|reader| read_on(cluster.http(), proxy, reader, &killed, &before)));
     let killing = async {
-        wait::until("readers to be under way", async || {
-            (before.load(Ordering::Relaxed) >= READERS * 10).then_some(())
-        })
-        .await;
+        wait::until_true("readers to be under way", async || before.load(Ordering::Relaxed) >= READERS * 10)
+            .await;
         cluster.kill(node).await;
         killed.store(true, Ordering::Relaxed);
     };
@@ -217,7 +215,7 @@ pub(super) async fn cached_pages_outlive_all_nodes(cluster: &Cluster, proxy: &Pr
         let age_s = proxy.age_s(http, &answer).await;
         kept.push((answer.header("request-id").to_owned(), age_s));
     }
-    wait::until("pages older than nodes would let them become", async || {
+    wait::until_true("pages older than nodes would let them become", async || {
         let mut youngest_s = u64::MAX;
         for (path, (id, first_s)) in paths.iter().zip(&kept) {
             let answer = proxy.get(http, path).await.expect_status(200);
@@ -226,7 +224,7 @@ pub(super) async fn cached_pages_outlive_all_nodes(cluster: &Cluster, proxy: &Pr
             assert!(age_s >= *first_s, "{age_s} s after {first_s} s: {answer:?}");
             youngest_s = youngest_s.min(age_s);
         }
-        (youngest_s >= OUTLIVED_S).then_some(())
+        youngest_s >= OUTLIVED_S
     })
     .await;
     uncached_page_is_503(http, proxy).await;

@@ -101,8 +101,7 @@ async fn writes_need_at_most_one_retry_when_a_node_leaves_the_proxy_pool() {
     let until_used = async |is_used: bool| {
         roaming.set(is_used);
         let used = || served.borrow().iter().any(|node| node == NUMBER);
-        wait::until(&format!("node {NUMBER} in use: {is_used}"), async || (used() == is_used).then_some(()))
-            .await;
+        wait::until_true(&format!("node {NUMBER} in use: {is_used}"), async || used() == is_used).await;
         roaming.set(false);
     };
     let operator = async {
@@ -125,7 +124,7 @@ async fn writes_need_at_most_one_retry_when_a_node_leaves_the_proxy_pool() {
         node_command(&cluster, &["remove", NUMBER, "--force", "--name", "rakit"]).await;
         until_used(false).await;
         for path in ["/readyz", &page()] {
-            wait::until(path, async || (cluster.public(NODE, path).await.status == 503).then_some(())).await;
+            wait::until_true(path, async || cluster.public(NODE, path).await.status == 503).await;
         }
         done.set(true);
     };

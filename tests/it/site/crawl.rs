@@ -93,7 +93,7 @@ async fn write(officer: &Officer, has_read: &Cell<bool>, done: &Cell<bool>) {
         // Nodes give writes priority over reads, so the writes could end before `read` completes a round. Pause halfway
         // until it has completed one.
         if place == 220 {
-            wait::until("a round of reads", async || has_read.get().then_some(())).await;
+            wait::until_true("a round of reads", async || has_read.get()).await;
         }
         if station[10..].parse::<u32>().unwrap() > super::REPORTED {
             officer.put(&station, 0, &form::body(&form_of(place))).await.expect_status(201);
