@@ -94,13 +94,9 @@ fn restore(saved: &Path, node: &Path) {
     }
 }
 
+/// Reports ten votes for the third option at each of these stations. Returns the last log index.
 async fn report(cluster: &Cluster, node: usize, places: std::ops::Range<usize>) -> u64 {
-    let officer = cluster.admin(node).await;
-    let mut index = 0;
-    for station in &stations()[places] {
-        index = officer.report(station, [5, 6, 7], 0).await;
-    }
-    index
+    cluster.admin(node).await.report_each(&stations()[places]).await.pop().unwrap().1
 }
 
 #[tokio::test]
@@ -150,7 +146,7 @@ async fn node_refuses_to_start_and_identifies_the_damaged_file() {
     let index = report(&cluster, leader, 20..25).await;
     cluster.restart(damaged).await;
     for answer in cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await {
-        assert_eq!(answer["totals"]["votes"]["100027"], 25 * 7, "{answer}");
+        assert_eq!(answer["totals"]["votes"]["100027"], 25 * 10, "{answer}");
     }
     cluster.equal_state().await;
 }
@@ -164,7 +160,7 @@ async fn node_restarts_only_if_all_log_segments_are_present() {
         cluster.start(node);
     }
     for answer in cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await {
-        assert_eq!(answer["totals"]["votes"]["100027"], 20 * 7, "{answer}");
+        assert_eq!(answer["totals"]["votes"]["100027"], 20 * 10, "{answer}");
     }
     cluster.terminate(0).await;
     let node = &cluster.nodes()[0];

@@ -68,9 +68,7 @@ async fn corrupted_state_is_detected_and_never_served() {
     let leader = cluster.leader().await;
     let wrong = (leader + 1) % 3;
     let officer = cluster.admin(leader).await;
-    for station in stations().iter().take(FORMS) {
-        officer.report(station, [30, 20, 10], 1).await;
-    }
+    officer.report_each(&stations()[..FORMS]).await;
     let equal = state_hash(&cluster).await.expect_code(0).json();
     assert_eq!((equal["equal"].as_bool(), equal["nodes"].as_array().unwrap().len()), (Some(true), 3));
 

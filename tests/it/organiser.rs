@@ -6,7 +6,6 @@ use std::fs;
 use image::ImageFormat;
 use kit::clamd::{Clamd, eicar};
 use kit::command::CommandOutput;
-use kit::country;
 use serde_json::Value;
 use tests::cluster::{Cluster, restore, serve};
 use tests::files::write_bytes;
@@ -21,8 +20,7 @@ const LIST: &str = "31,1,Joko - Kiki,JOKI,1.jpg\n31,2,Lina - Maman,,2.jpg";
 /// A cluster with the sample country, and a logo and two portraits in its folder.
 async fn started(nodes: u16) -> (Cluster, Clamd) {
     let clamd = Clamd::start().await.unwrap();
-    let cluster = Cluster::with_settings(&std::env::temp_dir(), nodes, vec![clamd.setting()]).await;
-    cluster.load(&country::VILLAGES).await;
+    let cluster = Cluster::with_country(nodes, vec![clamd.setting()]).await;
     let images = [
         ("logo.png", as_format(0, (300, 200), ImageFormat::Png)),
         ("1.jpg", [photo(1, (600, 800)), b"tersembunyi".to_vec()].concat()),

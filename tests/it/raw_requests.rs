@@ -3,7 +3,6 @@
 //! Invariant: request framing is unambiguous or the connection is closed, so bytes in a body are never answered as a
 //! request. Slow clients are disconnected without affecting others.
 
-use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -27,20 +26,21 @@ const SLOW_CONNECTIONS: usize = 12;
 
 /// The officer listener of the only node.
 struct OfficerEndpoint {
+    cluster: Cluster,
     address: String,
-    authority: String,
 }
 
 impl OfficerEndpoint {
-    fn of(cluster: &Cluster) -> Self {
+    async fn start() -> Self {
+        let cluster = Cluster::single().await;
         let address =
             cluster.nodes()[0].officer.trim_start_matches("https://").trim_end_matches('/').to_owned();
-        Self { address, authority: cluster.authority_path().display().to_string() }
+        Self { cluster, address }
     }
 
     fn client(&self) -> Command {
         let mut command = Command::new("openssl");
-        command.args(["s_client", "-connect", &self.address, "-CAfile", &self.authority]);
+        command.args(["s_client", "-connect", &self.address, "-CAfile"]).arg(self.cluster.authority_path());
         command
     }
 
@@ -143,8 +143,7 @@ fn refused_streams() -> Vec<(&'static str, Vec<u8>)> {
 
 #[tokio::test]
 async fn ambiguous_request_framing_is_refused() {
-    let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
-    let endpoint = OfficerEndpoint::of(&cluster);
+    let endpoint = OfficerEndpoint::start().await;
     for (what, stream) in refused_streams() {
         let mut line = endpoint.connect();
         line.send(&stream).await;
@@ -181,8 +180,7 @@ async fn well_formed(endpoint: &OfficerEndpoint) {
 
 #[tokio::test]
 async fn old_protocols_are_refused() {
-    let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
-    let endpoint = OfficerEndpoint::of(&cluster);
+    let endpoint = OfficerEndpoint::start().await;
     for old in ["-tls1", "-tls1_1"] {
         // Without this cipher list, the client itself would refuse old protocols.
         let ended = run(endpoint.client().args([old, "-brief", "-cipher", "ALL:@SECLEVEL=0"])).await;
@@ -210,8 +208,7 @@ async fn served(cluster: &Cluster) -> Answer {
 
 #[tokio::test]
 async fn slow_clients_time_out_without_delaying_others() {
-    let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
-    let endpoint = OfficerEndpoint::of(&cluster);
+    let endpoint = OfficerEndpoint::start().await;
     let mut lines = Vec::new();
     for number in 0..SLOW_CONNECTIONS {
         let mut line = endpoint.connect();
@@ -226,7 +223,7 @@ async fn slow_clients_time_out_without_delaying_others() {
     }
     // Keep sending single bytes on each slow connection until the node has closed them all.
     wait::until_within(BODY_PATIENCE, "slow lines to be closed", async || {
-        assert_eq!(served(&cluster).await.status, 401);
+        assert_eq!(served(&endpoint.cluster).await.status, 401);
         for (_, line) in &mut lines {
             line.send(b"a").await;
         }
@@ -242,8 +239,7 @@ async fn slow_clients_time_out_without_delaying_others() {
 
 #[tokio::test]
 async fn oversized_request_heads_are_refused() {
-    let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
-    let endpoint = OfficerEndpoint::of(&cluster);
+    let endpoint = OfficerEndpoint::start().await;
     let long = format!("GET /api/v1/me HTTP/1.1\r\nX: {}\r\n\r\n", "a".repeat(HEAD_BYTES));
     let many = format!("GET /api/v1/me HTTP/1.1\r\n{}\r\n", "X: a\r\n".repeat(500));
     let target = format!("GET /{} HTTP/1.1\r\nHost: x\r\n\r\n", "a".repeat(HEAD_BYTES));
@@ -254,17 +250,17 @@ async fn oversized_request_heads_are_refused() {
         assert!(matches!(statuses(&received).as_slice(), [] | [414 | 431]), "{what}: {received}");
     }
     // Header size is limited over HTTP/2 too, and other clients are unaffected.
-    let url = format!("{}/api/v1/me", cluster.nodes()[0].officer);
-    match send(cluster.http().get(url).header("x", "a".repeat(40 * 1024))).await {
+    let url = format!("https://{}/api/v1/me", endpoint.address);
+    match send(endpoint.cluster.http().get(url).header("x", "a".repeat(40 * 1024))).await {
         Ok(answer) => assert_eq!(answer.status, 431, "{answer:?}"),
         Err(error) => assert!(!error.is_empty()),
     }
-    assert_eq!(served(&cluster).await.status, 401);
+    assert_eq!(served(&endpoint.cluster).await.status, 401);
 }
 
 #[tokio::test]
 async fn every_kind_of_response_has_security_headers() {
-    let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
+    let cluster = Cluster::single().await;
     let officer = cluster.admin(0).await;
     let node = &cluster.nodes()[0];
     let bare = |path: &str| cluster.http().get(format!("{}{path}", node.officer));

@@ -8,7 +8,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use hmac::{Hmac, KeyInit as _, Mac as _};
-use kit::country::{CONTEST, VILLAGES, stations};
+use kit::country::{CONTEST, stations};
 use kit::form;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
@@ -196,8 +196,7 @@ async fn search(cluster: &Cluster, secrets: &Secrets, method: &Method, url: &str
 async fn secrets_never_appear_in_responses_or_diagnostics() {
     let mut environment = tests::sms::environment();
     environment.push(("RAKIT_TELEMETRY_FILTER".to_owned(), "trace,openraft=trace".to_owned()));
-    let cluster = Cluster::with_settings(&std::env::temp_dir(), 2, environment).await;
-    cluster.load(&VILLAGES).await;
+    let cluster = Cluster::with_country(2, environment).await;
     let account =
         |name: &str, role: &str| json!({"username": name, "password": PASSWORD, "role": role, "scope": "0"});
     let callers = ROLES.map(|role| account(&format!("a.{role}"), role));

@@ -85,11 +85,9 @@ fn text(attributes: &[KeyValue], key: &str) -> String {
 #[tokio::test]
 async fn one_write_is_one_trace_across_all_nodes() {
     let (url, spans) = collector().await;
-    let folder = tempfile::tempdir().unwrap();
     let settings = vec![("RAKIT_TELEMETRY_OTLP_ENDPOINT".to_owned(), url)];
-    let cluster = Cluster::with_settings(folder.path(), 3, settings).await;
+    let cluster = Cluster::with_country(3, settings).await;
     let (key, body) = (Uuid::new_v4(), form::body(&form::of_votes([30, 20, 10], 1)));
-    cluster.load(&country::VILLAGES).await;
     let admin = cluster.admin(0).await;
     let asked = (cluster.leader().await + 1) % 3;
     let officer = admin.at(&cluster.nodes()[asked].officer);

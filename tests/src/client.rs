@@ -192,6 +192,15 @@ impl Officer {
         self.put(station, 0, &form::body(&form::of_votes(votes, invalid))).await.expect_status(201).index()
     }
 
+    /// Reports 30, 20 and 10 votes for one station after another. Returns each station with its log index.
+    pub async fn report_each(&self, stations: &[String]) -> Vec<(String, u64)> {
+        let mut receipts = Vec::new();
+        for station in stations {
+            receipts.push((station.clone(), self.report(station, [30, 20, 10], 1).await));
+        }
+        receipts
+    }
+
     /// Posts to a workflow endpoint such as `reviews` or `holds`. The request targets revision 1 of the station's form
     /// and has a fresh idempotency key.
     pub async fn step(&self, station: &str, step: &str, body: &Value) -> Answer {

@@ -64,6 +64,11 @@ impl Cluster {
         self
     }
 
+    /// `count` nodes that have loaded [`kit::country`]. `environment` overrides their settings files.
+    pub async fn with_country(count: u16, environment: Vec<(String, String)>) -> Self {
+        Self::with_settings(&std::env::temp_dir(), count, environment).await.registered().await
+    }
+
     /// [`Cluster::alone`] with the default settings, in the temporary folder.
     pub async fn single() -> Self {
         Self::alone(&std::env::temp_dir(), Vec::new()).await

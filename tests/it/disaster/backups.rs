@@ -31,9 +31,7 @@ async fn backup_of_stale_state_needs_the_allow_stale_flag() {
     let dir = cluster.folder().join("backups");
     cluster.rakit(&["node", "remove", "1", "--force", "--name", "rakit"]).await.expect_code(0);
     let officer = cluster.admin(1).await;
-    for station in &stations()[..3] {
-        report(&officer, station).await;
-    }
+    officer.report_each(&stations()[..3]).await;
     let refused = take(&dir, &cluster, &[0], &[]).await.expect_code(4);
     assert!(refused.stderr.contains("--allow-stale"), "{refused:?}");
     assert_eq!(take(&dir, &cluster, &[0, 2], &[]).await.expect_code(0).json()["current"], true);
@@ -171,9 +169,7 @@ async fn backups_after_a_real_recovery_are_the_newest_and_are_pruned() {
     let officer = cluster.admin(0).await;
     cluster.equal_state().await;
     cluster.kill(2).await;
-    for station in &stations()[..3] {
-        report(&officer, station).await;
-    }
+    officer.report_each(&stations()[..3]).await;
     let old = take_name(&dir, &cluster, 0).await;
     cluster.kill_all().await;
     let _recovered = recover_last_node(&cluster).await;

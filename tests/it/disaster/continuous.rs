@@ -174,9 +174,7 @@ async fn purged_log_leads_to_a_new_full_backup_and_a_stated_gap() {
     follower.stores(before).await;
     follower.stop(Signal::KILL).await;
     let (_, lost) = report(&officer, &stations()[1]).await;
-    for station in &stations()[2..6] {
-        report(&officer, station).await;
-    }
+    officer.report_each(&stations()[2..6]).await;
     let snapshot = cluster.http().post(format!("{}/api/v1/cluster/snapshot", cluster.nodes()[0].ops));
     client::send(snapshot).await.unwrap().expect_status(200);
     wait::until("the purge", async || {

@@ -106,9 +106,7 @@ async fn drill(cluster: Cluster) {
     let officer = cluster.admin(0).await;
     // Wait until every node has this session. The officer uses it on the surviving node after the recovery.
     cluster.equal_state().await;
-    for station in &stations()[150..155] {
-        receipts.push(report(&officer, station).await);
-    }
+    receipts.extend(officer.report_each(&stations()[150..155]).await);
     majority_lost(&cluster, &officer, receipts).await;
 }
 
@@ -223,10 +221,7 @@ async fn lose_majority(cluster: &Cluster, receipts: &mut Vec<Receipt>) -> usize 
     let survivor = (cluster.leader().await + 1) % 3;
     cluster.kill(survivor).await;
     let leader = cluster.leader().await;
-    let officer = cluster.admin(leader).await;
-    for station in stations().iter().skip(155).take(4) {
-        receipts.push(report(&officer, station).await);
-    }
+    receipts.extend(cluster.admin(leader).await.report_each(&stations()[155..159]).await);
     for node in [(survivor + 1) % 3, (survivor + 2) % 3] {
         cluster.kill(node).await;
         fs::remove_dir_all(cluster.nodes()[node].dir.join("data")).unwrap();
@@ -295,10 +290,7 @@ async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec
 #[tokio::test]
 async fn node_can_be_recovered_after_its_log_is_deleted() {
     let cluster = Cluster::with_register().await;
-    let (officer, mut receipts) = (cluster.admin(0).await, Vec::new());
-    for station in &stations()[..5] {
-        receipts.push(report(&officer, station).await);
-    }
+    let receipts = cluster.admin(0).await.report_each(&stations()[..5]).await;
     cluster.equal_state().await;
     let folder = |node: usize, name: &str| cluster.nodes()[node].dir.join(name);
     for node in 0..3 {

@@ -24,9 +24,7 @@ async fn scraped_cluster() -> (Cluster, usize, Vec<String>) {
     let cluster = Cluster::with_register().await;
     let leader = cluster.leader().await;
     let officer = cluster.admin(leader).await;
-    for station in stations().iter().take(FORMS) {
-        officer.report(station, [30, 20, 10], 1).await;
-    }
+    officer.report_each(&stations()[..FORMS]).await;
     // The lag of a continuous backup is exported once it has reported. A real one would also take a full backup.
     let status = cluster.ops(leader, "/api/v1/cluster").await.unwrap().json();
     let now_ms = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis();

@@ -101,9 +101,7 @@ async fn healthy_cluster_fills_every_panel_and_fires_no_alert() {
     require(&[PROMETHEUS, PROMTOOL]);
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(cluster.leader().await).await;
-    for station in country::stations().iter().take(3) {
-        officer.report(station, [30, 20, 10], 1).await;
-    }
+    officer.report_each(&country::stations()[..3]).await;
     let backups = cluster.folder().join("backups");
     let words = ["backup", backups.to_str().unwrap(), "--ops", &cluster.nodes()[0].ops];
     rakit(words).await.expect_code(0);

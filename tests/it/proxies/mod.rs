@@ -16,7 +16,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use kit::country::{self, CONTEST};
+use kit::country::CONTEST;
 use reqwest::Client;
 use rustix::process::Signal;
 use tempfile::TempDir;
@@ -27,7 +27,6 @@ use tests::program::write_file;
 use tests::{process, wait};
 
 const NODES: usize = 3;
-const NODES_WANTED: u16 = 3;
 
 /// The path of the national results page.
 fn page() -> String {
@@ -46,8 +45,7 @@ pub(crate) async fn nodes() -> Cluster {
         ("RAKIT_LISTENERS_OFFICER_PROXY_PROTOCOL", "true"),
     ];
     let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned()));
-    let cluster = Cluster::with_settings(&std::env::temp_dir(), NODES_WANTED, settings.to_vec()).await;
-    cluster.load(&country::VILLAGES).await;
+    let cluster = Cluster::with_country(3, settings.to_vec()).await;
     for node in cluster.nodes() {
         wait::until_ok(cluster.http(), &format!("{}{}", node.public, page())).await;
     }

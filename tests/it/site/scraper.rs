@@ -4,7 +4,7 @@
 //! linked photos. Its sums must equal `/results`.
 
 use kit::clamd::Clamd;
-use kit::country::{CONTEST, VILLAGES, stations};
+use kit::country::{CONTEST, stations};
 use kit::form::{self, OPTIONS};
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
@@ -114,9 +114,7 @@ fn check_station(file: &Value, line: &Value, station: &str) -> Option<[u64; 3]> 
 
 /// Starts a cluster with the sample country and some reported forms. One form has a photo.
 async fn photographed(scanner: &Clamd) -> Cluster {
-    let address = scanner.setting();
-    let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, vec![address]).await;
-    cluster.load(&VILLAGES).await;
+    let cluster = Cluster::with_country(3, vec![scanner.setting()]).await;
     let officer = count(&cluster).await;
     let mut body = form::body(&form_of(0));
     body["attachments"] = json!([photo(&officer, SIDES).await]);

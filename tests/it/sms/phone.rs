@@ -13,9 +13,7 @@ const NUMBERS: [&str; 2] = [NUMBER, "+628570000002"];
 
 async fn cluster(mut environment: Vec<(String, String)>) -> Cluster {
     environment.push(("RAKIT_SMS_NUMBERS".to_owned(), NUMBERS.join(",")));
-    let cluster = Cluster::with_settings(&std::env::temp_dir(), 1, environment).await;
-    cluster.load(&VILLAGES).await;
-    cluster
+    Cluster::with_country(1, environment).await
 }
 
 async fn define(cluster: &Cluster, accounts: &[Value]) {

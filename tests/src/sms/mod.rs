@@ -6,7 +6,6 @@
 mod gateway;
 mod modem;
 
-use kit::country::VILLAGES;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
@@ -41,8 +40,7 @@ pub fn environment() -> Vec<(String, String)> {
 
 /// Starts a cluster with SMS enabled, loads the sample country, and creates the gateway's account.
 pub async fn cluster(nodes: u16) -> Cluster {
-    let cluster = Cluster::with_settings(&std::env::temp_dir(), nodes, environment()).await;
-    cluster.load(&VILLAGES).await;
+    let cluster = Cluster::with_country(nodes, environment()).await;
     add_gateway_account(&cluster).await;
     cluster
 }
