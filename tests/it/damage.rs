@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use kit::country::{CONTEST, stations};
 use tests::cluster::Cluster;
-use tests::files::write_bytes;
+use tests::files::{copy_node, write_bytes};
 use tests::program::{rakit, write_file};
 use tests::wait;
 
@@ -73,25 +73,12 @@ fn damage_file(path: &Path, damage: Damage) {
     write_bytes(path, &bytes);
 }
 
-fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let entry = entry.unwrap();
-        let target = to.join(entry.file_name());
-        if entry.file_type().unwrap().is_dir() {
-            copy(&entry.path(), &target);
-        } else {
-            fs::copy(entry.path(), target).unwrap();
-        }
-    }
-}
-
 /// Restores the damaged parts of a node from a copy.
 fn restore(saved: &Path, node: &Path) {
     for part in ["data", "tls"] {
         fs::remove_dir_all(node.join(part)).unwrap();
-        copy(&saved.join(part), &node.join(part));
     }
+    copy_node(saved, node);
 }
 
 /// Reports ten votes for the third option at each of these stations. Returns the last log index.
@@ -119,9 +106,7 @@ async fn node_refuses_to_start_and_identifies_the_damaged_file() {
     wait::until_true("a newer mark", async || mark() != earlier).await;
     cluster.kill(damaged).await;
     let saved = cluster.folder().join("saved");
-    for part in ["data", "tls"] {
-        copy(&directory.join(part), &saved.join(part));
-    }
+    copy_node(&directory, &saved);
 
     let command = cluster.nodes()[damaged].command();
     for (pattern, damage, named) in REFUSED {

@@ -214,6 +214,12 @@ impl Cluster {
         client::send(self.http.get(url)).await.ok()
     }
 
+    /// The value of a series at a node, given by name and labels as the node prints them.
+    pub async fn metric(&self, node: usize, series: &str) -> Option<f64> {
+        let metrics = self.ops(node, "/metrics").await?.text;
+        metrics.lines().find_map(|line| line.strip_prefix(series)?.strip_prefix(' ')?.parse().ok())
+    }
+
     /// PID of a node's current or last process.
     pub fn pid(&self, node: usize) -> Option<i32> {
         i32::try_from(self.processes.get(node)?.id()).ok()

@@ -21,6 +21,13 @@ pub fn files_below(folder: &Path) -> Vec<PathBuf> {
     paths.into_iter().flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect()
 }
 
+/// Copies a node's data and certificates into the folder `to`.
+pub fn copy_node(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    let parts = ["data", "tls"].map(|part| from.join(part));
+    assert!(std::process::Command::new("cp").arg("-r").args(parts).arg(to).status().unwrap().success());
+}
+
 /// Creates or replaces a file without syncing it.
 pub fn write_bytes(file: &Path, bytes: &[u8]) {
     File::create(file).unwrap().write_all(bytes).unwrap();

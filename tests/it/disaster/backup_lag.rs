@@ -8,7 +8,7 @@ use tests::follower::Follower;
 use tests::program::write_file;
 use tests::{client, wait};
 
-use super::continuous::{follow, metric};
+use super::continuous::follow;
 
 #[tokio::test]
 async fn follower_without_a_first_full_backup_raises_the_fault() {
@@ -20,7 +20,7 @@ async fn follower_without_a_first_full_backup_raises_the_fault() {
     lock.lock().unwrap();
     let follower = Follower::start(&cluster, text(&dir), &[]);
     follower.prints("a full backup failed").await;
-    wait::until("a report", async || metric(&cluster, "rakit_backup_lag_seconds").await).await;
+    wait::until("a report", async || cluster.metric(0, "rakit_backup_lag_seconds").await).await;
     assert!(is_behind(&cluster).await);
     lock.unlock().unwrap();
     follower.follows().await;
@@ -37,7 +37,7 @@ async fn is_behind(cluster: &Cluster) -> bool {
 async fn backup_that_is_a_minute_behind_is_a_fault_until_it_catches_up_or_is_ended() {
     let mut cluster = Cluster::empty().await;
     cluster.all_ready().await;
-    assert!(!is_behind(&cluster).await && metric(&cluster, "rakit_backup_lag_seconds").await.is_none());
+    assert!(!is_behind(&cluster).await && cluster.metric(0, "rakit_backup_lag_seconds").await.is_none());
     // The last report of a follower that died two minutes ago.
     let status = cluster.ops(0, "/api/v1/cluster").await.unwrap().json();
     let time_ms = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() - 120_000;
@@ -55,13 +55,13 @@ async fn backup_that_is_a_minute_behind_is_a_fault_until_it_catches_up_or_is_end
     assert_eq!(report(&cluster, 1, 1, time_ms + 120_000).await, 204);
     assert!(!is_behind(&cluster).await, "the first node has only missed a report");
     cluster.rakit(&["backup", "unfollow"]).await.expect_code(0);
-    assert!(!is_behind(&cluster).await && metric(&cluster, "rakit_backup_lag_seconds").await.is_none());
+    assert!(!is_behind(&cluster).await && cluster.metric(0, "rakit_backup_lag_seconds").await.is_none());
 
     assert_eq!(report(&cluster, 0, 1, time_ms).await, 204);
     assert!(is_behind(&cluster).await);
     let _follower = follow(&cluster).await;
     wait::until("no lag on an idle cluster", async || {
-        (metric(&cluster, "rakit_backup_lag_seconds").await?.parse::<f64>().ok()? < 0.001).then_some(())
+        (cluster.metric(0, "rakit_backup_lag_seconds").await? < 0.001).then_some(())
     })
     .await;
     assert!(!is_behind(&cluster).await);

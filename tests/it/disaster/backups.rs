@@ -20,9 +20,7 @@ async fn take(dir: &Path, cluster: &Cluster, nodes: &[usize], flags: &[&str]) ->
 }
 
 async fn stored_time(cluster: &Cluster, node: usize) -> f64 {
-    let metrics = cluster.ops(node, "/metrics").await.unwrap().text;
-    let value = metrics.lines().find_map(|line| line.strip_prefix("rakit_backup_last_stored_time_seconds "));
-    value.unwrap().parse().unwrap()
+    cluster.metric(node, "rakit_backup_last_stored_time_seconds").await.unwrap()
 }
 
 #[tokio::test]

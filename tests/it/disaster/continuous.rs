@@ -56,11 +56,6 @@ async fn report_until_accepted(officer: &Officer, station: &str) -> u64 {
     .await
 }
 
-pub(super) async fn metric(cluster: &Cluster, name: &str) -> Option<String> {
-    let metrics = cluster.ops(0, "/metrics").await?.text;
-    metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')).map(str::to_owned)
-}
-
 pub(super) async fn follow(cluster: &Cluster) -> (PathBuf, Follower) {
     let dir = cluster.folder().join("backups");
     let follower = Follower::start(cluster, text(&dir), &[]);
@@ -178,7 +173,8 @@ async fn purged_log_leads_to_a_new_full_backup_and_a_stated_gap() {
     let snapshot = cluster.http().post(format!("{}/api/v1/cluster/snapshot", cluster.nodes()[0].ops));
     client::send(snapshot).await.unwrap().expect_status(200);
     wait::until("the purge", async || {
-        (metric(&cluster, "rakit_raft_purged_index").await?.parse::<u64>().ok()? > lost).then_some(())
+        (cluster.metric(0, "rakit_raft_purged_index").await? > f64::from(u32::try_from(lost).unwrap()))
+            .then_some(())
     })
     .await;
 
@@ -286,7 +282,7 @@ async fn follower_continues_after_a_recovery_and_old_epoch_stays_restorable() {
     // A follower that starts after the loss of the majority still gets these forms.
     cluster.kill(1).await;
     wait::until("a node without a leader", async || {
-        (metric(&cluster, "rakit_leader_age_seconds").await?.parse::<f64>().ok()? > 2.0).then_some(())
+        (cluster.metric(0, "rakit_leader_age_seconds").await? > 2.0).then_some(())
     })
     .await;
     let follower = Follower::start(&cluster, text(&dir), &[]);

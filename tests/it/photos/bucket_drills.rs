@@ -1,11 +1,9 @@
 //! A drill or a clone runs beside the live cluster, with the same bucket.
 
-use std::process::Command;
-
 use kit::command::CommandOutput;
 use kit::node::Node;
 use tests::cluster::{restore, serve};
-use tests::files::text;
+use tests::files::{copy_node, text};
 use tests::pictures::photo;
 use tests::program::rakit;
 use tests::wait;
@@ -23,8 +21,7 @@ async fn copy_of(world: &mut World) -> Node {
     let live = world.cluster.nodes()[0].clone();
     let clone = Node { environment: live.environment, ..world.cluster.guest("clone", false) };
     world.cluster.terminate(0).await;
-    let sources = ["data", "tls"].map(|name| live.dir.join(name));
-    assert!(Command::new("cp").arg("-r").args(sources).arg(&clone.dir).status().unwrap().success());
+    copy_node(&live.dir, &clone.dir);
     world.cluster.restart(0).await;
     clone
 }
@@ -48,7 +45,7 @@ async fn expect_powerless(copy: &Node) {
 #[tokio::test]
 #[ignore = "needs clamd and SeaweedFS"]
 async fn drill_stores_no_verdict_and_takes_over_from_a_living_owner_only_with_the_flag() {
-    let (store, world) = World::with_bucket(1, &[]).await;
+    let (_store, world) = World::with_bucket(1, &[]).await;
     let live = &world.cluster.nodes()[0];
     let document = world.named_document(0, suspect_pdf()).await;
     let [backups, target] = ["backups", "drill"].map(|name| world.cluster.folder().join(name));

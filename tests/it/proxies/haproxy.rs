@@ -4,11 +4,10 @@
 
 use rustix::process::geteuid;
 use tests::cluster::Cluster;
-use tests::program::require;
 
 use super::{OWN, Proxy, ProxySetup, addresses_in_place, nodes, on_ipv6_loopback, promises};
 
-pub(super) const PROGRAM: &str = "/usr/sbin/haproxy";
+const PROGRAM: &str = "/usr/sbin/haproxy";
 const OTHERS: &str = "    user haproxy\n    group haproxy\n    chroot /var/lib/haproxy\n";
 
 pub(super) async fn start(cluster: &Cluster) -> Proxy {
@@ -31,7 +30,6 @@ pub(super) async fn start(cluster: &Cluster) -> Proxy {
 #[tokio::test]
 #[ignore = "needs HAProxy"]
 async fn haproxy_fails_over_to_live_nodes() {
-    require(&[PROGRAM]);
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     let http = cluster.http();
@@ -48,7 +46,6 @@ async fn haproxy_fails_over_to_live_nodes() {
 #[tokio::test]
 #[ignore = "needs HAProxy"]
 async fn events_and_checkpoints_are_not_delayed() {
-    require(&[PROGRAM]);
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     promises::events_are_not_buffered(&cluster, &proxy).await;

@@ -23,7 +23,7 @@ use tempfile::TempDir;
 use tests::client::{Answer, send};
 use tests::cluster::Cluster;
 use tests::files::project;
-use tests::program::write_file;
+use tests::program::{require, write_file};
 use tests::{process, wait};
 
 const NODES: usize = 3;
@@ -119,6 +119,7 @@ impl ProxySetup {
 
     /// Starts the daemon and waits until it answers.
     pub(crate) async fn run(self, http: &Client, program: &str, arguments: &[&str]) -> Proxy {
+        require(&[program]);
         let log = fs::File::create(self.folder.path().join("output")).expect("a log file");
         let child = Command::new(program)
             .args(arguments)

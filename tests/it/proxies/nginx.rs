@@ -11,6 +11,7 @@ pub(crate) const PROGRAM: &str = "/usr/sbin/nginx";
 const STREAM: &str = "/usr/lib/nginx/modules/ngx_stream_module.so";
 
 async fn start(cluster: &Cluster) -> Proxy {
+    require(&[STREAM]);
     let place = ProxySetup::new();
     let mut changes = addresses_in_place(cluster);
     changes.extend([
@@ -52,7 +53,6 @@ pub(crate) async fn run(
 #[tokio::test]
 #[ignore = "needs nginx"]
 async fn cached_pages_are_served_while_all_nodes_are_down() {
-    require(&[PROGRAM, STREAM]);
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     let http = cluster.http();
@@ -69,7 +69,6 @@ async fn cached_pages_are_served_while_all_nodes_are_down() {
 #[tokio::test]
 #[ignore = "needs nginx"]
 async fn events_and_checkpoints_are_not_delayed() {
-    require(&[PROGRAM, STREAM]);
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     promises::events_are_not_buffered(&cluster, &proxy).await;

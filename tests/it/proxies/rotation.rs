@@ -10,14 +10,13 @@ use kit::form;
 use serde_json::json;
 use tests::client::{self, Officer, send};
 use tests::cluster::Cluster;
-use tests::program::require;
 use tests::wait;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{MissedTickBehavior, interval};
 use uuid::Uuid;
 
-use super::haproxy::{PROGRAM, start};
+use super::haproxy::start;
 use super::{nodes, page};
 
 const OFFICERS: usize = 6;
@@ -85,7 +84,6 @@ async fn node_command(cluster: &Cluster, words: &[&str]) {
 #[tokio::test]
 #[ignore = "needs HAProxy and the whole machine"]
 async fn writes_need_at_most_one_retry_when_a_node_leaves_the_proxy_pool() {
-    require(&[PROGRAM]);
     let cluster = nodes().await;
     cluster.terminate(NODE).await;
     // Until the node has bound its port, `ports::free` may give the same range of ten ports to the proxy. The proxy

@@ -3,7 +3,6 @@
 //! The test runs Varnish as the README describes, but with smaller caches.
 
 use tests::cluster::Cluster;
-use tests::program::require;
 
 use super::{Proxy, ProxySetup, addresses, nodes, promises};
 
@@ -29,7 +28,6 @@ async fn start(cluster: &Cluster) -> Proxy {
 #[tokio::test]
 #[ignore = "needs Varnish"]
 async fn cached_pages_are_served_while_all_nodes_are_down() {
-    require(&[PROGRAM]);
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     let http = cluster.http();
@@ -44,7 +42,6 @@ async fn cached_pages_are_served_while_all_nodes_are_down() {
 #[tokio::test]
 #[ignore = "needs Varnish"]
 async fn events_and_checkpoints_are_not_delayed() {
-    require(&[PROGRAM]);
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     promises::events_are_not_buffered(&cluster, &proxy).await;

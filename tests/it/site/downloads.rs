@@ -30,6 +30,15 @@ async fn ran(program: &str, words: &[&str], home: &TempDir) -> CommandOutput {
     run(&mut command).await.expect_code(0)
 }
 
+/// Downloads the workbook `NAME.xlsx`, and returns the CSV that `LibreOffice` makes of it.
+async fn converted(cluster: &Cluster, folder: &TempDir, name: &str) -> Vec<u8> {
+    require(&["/usr/bin/soffice"]);
+    let book = file(cluster, folder, &format!("{name}.xlsx")).await;
+    let words = ["--headless", "--convert-to", "csv", "--outdir", "dari-excel", book.to_str().unwrap()];
+    ran("soffice", &words, folder).await;
+    std::fs::read(folder.path().join(format!("dari-excel/{name}.csv"))).expect("what LibreOffice read")
+}
+
 /// Parses CSV whose cells contain no line breaks.
 fn cells(text: &str) -> Vec<Vec<String>> {
     let cell = |cell: &str| cell.trim_matches('"').to_owned();
@@ -38,12 +47,7 @@ fn cells(text: &str) -> Vec<Vec<String>> {
 
 /// A region's workbook has the same rows as its CSV file.
 async fn workbook(cluster: &Cluster, folder: &TempDir, region: &str, rows: usize) {
-    require(&["/usr/bin/soffice"]);
-    let book = file(cluster, folder, &format!("{region}.xlsx")).await;
-    let words = ["--headless", "--convert-to", "csv", "--outdir", "dari-excel", book.to_str().unwrap()];
-    ran("soffice", &words, folder).await;
-    let opened = std::fs::read_to_string(folder.path().join(format!("dari-excel/{region}.csv")));
-    let opened = opened.expect("what LibreOffice read");
+    let opened = String::from_utf8(converted(cluster, folder, region).await).unwrap();
     let plain = std::fs::read_to_string(file(cluster, folder, &format!("{region}.csv")).await).unwrap();
     let (opened, plain) = (cells(&opened), cells(&plain));
     assert_eq!(opened.len(), 1 + rows, "{:?}", opened.first());
@@ -98,11 +102,7 @@ async fn downloads_open_in_desktop_programs() {
     common_data_format(&cluster, &folder, &results).await;
     document(&cluster, &folder, &results).await;
     workbook(&cluster, &folder, "32", 120).await;
-    require(&["/usr/bin/soffice"]);
-    let book = file(&cluster, &folder, "32.people.xlsx").await;
-    let words = ["--headless", "--convert-to", "csv", "--outdir", "dari-excel", book.to_str().unwrap()];
-    ran("soffice", &words, &folder).await;
-    let opened = std::fs::read(folder.path().join("dari-excel/32.people.csv")).unwrap();
+    let opened = converted(&cluster, &folder, "32.people").await;
     let opened = String::from_utf8_lossy(&opened);
     let lines: Vec<&str> = opened.lines().collect();
     assert!(

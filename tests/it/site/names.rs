@@ -9,6 +9,7 @@
 use std::collections::BTreeMap;
 
 use tests::cluster::Cluster;
+use tests::random::Random;
 use tests::regions::{self, ShippedRegion};
 use tests::wait;
 
@@ -21,42 +22,29 @@ const FOUND_MIN: usize = 95;
 /// Concurrent clients.
 const ASKERS: usize = 4;
 
-struct Xorshift(u64);
+fn letter(random: &mut Random) -> char {
+    char::from(*random.pick(b"abcdefghijklmnopqrstuvwxyz"))
+}
 
-impl Xorshift {
-    fn below(&mut self, end: usize) -> usize {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        let end = u64::try_from(end).expect("small");
-        usize::try_from(self.0 % end).expect("smaller")
-    }
-
-    fn letter(&mut self) -> char {
-        let letter = u8::try_from(self.below(26)).expect("a letter");
-        char::from(b'a' + letter)
-    }
-
-    /// The name with one error in one of its letters.
-    fn mistyped(&mut self, name: &str) -> String {
-        let letters: Vec<char> = name.chars().collect();
-        let places: Vec<usize> = (0..letters.len()).filter(|place| letters[*place].is_alphabetic()).collect();
-        loop {
-            let (mut typed, place) = (letters.clone(), places[self.below(places.len())]);
-            match self.below(4) {
-                0 => typed.insert(place, self.letter()),
-                1 => drop(typed.remove(place)),
-                2 => typed[place] = self.letter(),
-                _ => {
-                    if places.contains(&(place + 1)) {
-                        typed.swap(place, place + 1);
-                    }
+/// The name with one error in one of its letters.
+fn mistyped(random: &mut Random, name: &str) -> String {
+    let letters: Vec<char> = name.chars().collect();
+    let places: Vec<usize> = (0..letters.len()).filter(|place| letters[*place].is_alphabetic()).collect();
+    loop {
+        let (mut typed, place) = (letters.clone(), places[random.below(places.len())]);
+        match random.below(4) {
+            0 => typed.insert(place, letter(random)),
+            1 => drop(typed.remove(place)),
+            2 => typed[place] = letter(random),
+            _ => {
+                if places.contains(&(place + 1)) {
+                    typed.swap(place, place + 1);
                 }
             }
-            let typed: String = typed.into_iter().collect();
-            if plain(&typed) != plain(name) && !plain(&typed).is_empty() {
-                return typed;
-            }
+        }
+        let typed: String = typed.into_iter().collect();
+        if plain(&typed) != plain(name) && !plain(&typed).is_empty() {
+            return typed;
         }
     }
 }
@@ -110,11 +98,11 @@ fn questions(regions: &[ShippedRegion]) -> [Vec<SearchCase>; 2] {
     let names: BTreeMap<&str, &str> =
         regions.iter().map(|region| (region.code.as_str(), region.name.as_str())).collect();
     let villages: Vec<&ShippedRegion> = regions.iter().filter(|region| region.code.len() == 10).collect();
-    let mut chance = Xorshift(SEED);
+    let mut chance = Random(SEED);
     let mut asked = [Vec::new(), Vec::new()];
     for _ in 0..VILLAGES {
         let village = villages[chance.below(villages.len())];
-        let typed = chance.mistyped(&village.name);
+        let typed = mistyped(&mut chance, &village.name);
         let (district, regency) = (names[&village.code[..6]], names[&village.code[..4]]);
         asked[1].push(SearchCase {
             text: format!("{typed} {district} {regency}"),

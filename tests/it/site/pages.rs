@@ -113,13 +113,13 @@ impl Nation {
             },
         })
     }
-}
 
-async fn play(scanner: Option<Clamd>, file: &str) {
-    let nation = Nation::with(scanner).await;
-    nation.counted().await;
-    let settings = nation.settings();
-    browser::play(nation.cluster, file, &settings).await;
+    /// Submits all forms, and runs a file of browser cases.
+    async fn play(self, file: &str) {
+        self.counted().await;
+        let settings = self.settings();
+        browser::play(self.cluster, file, &settings).await;
+    }
 }
 
 #[tokio::test]
@@ -130,21 +130,19 @@ async fn every_public_page_is_accessible() {
     let earlier = nation.cluster.write("2019.csv", table);
     let import = ["import", "earlier", &earlier, "--contest", "ppwp", "--name", "Pilpres 2019"];
     nation.cluster.rakit(&import).await.expect_code(0);
-    nation.counted().await;
-    let settings = nation.settings();
-    browser::play(nation.cluster, "site-looks", &settings).await;
+    nation.play("site-looks").await;
 }
 
 #[tokio::test]
 #[ignore = "needs a browser"]
 async fn result_page_is_small_and_refreshes_itself() {
-    play(None, "site-live").await;
+    Nation::with(None).await.play("site-live").await;
 }
 
 #[tokio::test]
 #[ignore = "needs a browser"]
 async fn kiosk_mode_works_in_a_browser() {
-    play(None, "site-kiosk").await;
+    Nation::with(None).await.play("site-kiosk").await;
 }
 
 /// Whether a screenshot shows a rendered page: a coloured header with content below it.
