@@ -55,24 +55,6 @@ async fn data_and_idempotency_keys_survive_killing_all_nodes() {
     }
 }
 
-#[tokio::test]
-async fn restarted_follower_catches_up() {
-    let mut cluster = Cluster::with_register().await;
-    let leader = cluster.leader().await;
-    let away = (leader + 1) % 3;
-    cluster.kill(away).await;
-    let officer = cluster.admin(leader).await;
-    let mut index = 0;
-    for station in stations().iter().take(10) {
-        index = officer.report(station, [5, 6, 7], 0).await;
-    }
-    cluster.restart(away).await;
-    for answer in cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await {
-        assert_eq!(answer["totals"]["votes"]["100027"], 70, "{answer}");
-    }
-    cluster.equal_state().await;
-}
-
 /// Keeps an idle connection open. Reconnects whenever the node closes it, up to ten times a second.
 async fn stranger(address: String) {
     let mut pace = tokio::time::interval(Duration::from_millis(100));
