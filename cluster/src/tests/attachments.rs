@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use store::engine::Disk as _;
-use store::engine::disk::Space;
 use store::{AttachmentMetadata, Engine, MediaType, MemoryEngine};
 use tally::account::Role;
 use tally::command::{Command, FormStep, Item, Principal, RequestIdentity};
@@ -20,9 +19,9 @@ use tally::sample::{
 use tally::station::Submission;
 
 use super::catching_up::without_scrub;
-use super::harness::{TIMEOUT, World, member, settings, until};
+use super::harness::{TIMEOUT, World, settings, until};
 use crate::settings::{ATTACHMENT_PART_BYTES as PART_BYTES, ATTACHMENT_UNNAMED_MS, Settings};
-use crate::{AttachmentFailure, Cluster, DiskLevel, Member, MemberRole, ProposeError, StoredAttachment};
+use crate::{AttachmentFailure, Cluster, DiskLevel, ProposeError, StoredAttachment};
 
 pub(super) const OFFICER: Principal = sample::signed_in(1);
 
@@ -152,18 +151,13 @@ async fn attachment_is_replicated_before_its_form_is_accepted() {
         leader.features().attachments.missing_for(&[leader.settings().node.0, 7].into()).await.unwrap();
     assert_eq!((missing.lacking[&NodeId(7)], missing.without_majority), (1, 1));
     // An edge node fetches an attachment on demand.
-    let edge_id = leader.allocate_node().await.unwrap().0;
-    let edge = world.start_empty(Settings { edge: true, ..settings(edge_id) }).await;
-    leader.add_member(Member { role: MemberRole::Edge, ..member(edge_id) }).await.unwrap();
+    let (edge_id, edge) = world.add_learner(&leader, |id| Settings { edge: true, ..settings(id) }).await;
     until("it knows the others", || edge.status().members.len() == 4).await;
-    let free = |percent: u64| {
-        world.disk(edge_id).set_space(Space { free_bytes: percent << 30, total_bytes: 100 << 30 });
-    };
     // An edge that is low on disk space fetches no attachments for its clients.
-    free(7);
+    world.set_free_space(edge_id.0, 7);
     until("it has little room", || edge.disk_pressure() == DiskLevel::NoUploads).await;
     assert!(matches!(read(&edge, id).await, Err(AttachmentFailure::Unavailable(_))));
-    free(50);
+    world.set_free_space(edge_id.0, 50);
     until("it has room again", || edge.disk_pressure() == DiskLevel::Plenty).await;
     assert_eq!(read(&edge, id).await.unwrap(), bytes);
 }
@@ -172,8 +166,7 @@ async fn attachment_is_replicated_before_its_form_is_accepted() {
 async fn upload_fails_when_most_voters_are_down() {
     let world = World::of(3).await;
     let node = world.node(1);
-    world.kill(2).await;
-    world.kill(3).await;
+    world.kill_all_but(&[1]).await;
     let stored = store(&node, &content(1, 10), TIMEOUT).await;
     assert_eq!(stored, Err(AttachmentFailure::NotHeld(vec![NodeId(1)])));
     assert_eq!(node.attachment_status().count, 1);
@@ -247,12 +240,8 @@ async fn lost_attachments_do_not_block_membership_changes() {
         world.disk(node).remove_tree(&path(ids[0])).unwrap();
         world.disk(node).write_at(&path(ids[1]), 0, b"rot").unwrap();
     }
-    let mut added = Vec::new();
-    for _ in 0..2 {
-        let id = leader.allocate_node().await.unwrap();
-        added.push((id, world.start_empty(without_scrub(id.0)).await));
-        leader.add_member(member(id.0)).await.unwrap();
-    }
+    let added =
+        [world.add_learner(&leader, without_scrub).await, world.add_learner(&leader, without_scrub).await];
     leader.replace(NodeId(dead), added[0].0).await.unwrap();
     leader.promote(added[1].0).await.unwrap();
     assert!(added.iter().all(|(_, node)| holds(node, ids[2])));

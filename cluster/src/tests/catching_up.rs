@@ -6,7 +6,7 @@ use tally::ids::{AttachmentId, LogTime, NodeId};
 use tally::outcome::Outcome;
 
 use super::attachments::{OFFICER, content, define_election, holds, path, report, store};
-use super::harness::{TIMEOUT, World, assert_refused, member, settings, until};
+use super::harness::{TIMEOUT, World, assert_refused, settings, until};
 use crate::Cluster;
 use crate::attachments::lane::PULLS_MIN;
 use crate::settings::{ATTACHMENT_NAMES_MAX, AttachmentRates, Settings};
@@ -47,9 +47,7 @@ async fn promotion_is_refused_with_the_exact_number_of_missing_attachments() {
             assert!(matches!(result.unwrap().outcome, Outcome::Tallied { .. }));
         }
     }
-    let id = leader.allocate_node().await.unwrap();
-    world.start_empty(throttled(id.0)).await;
-    leader.add_member(member(id.0)).await.unwrap();
+    let (id, _) = world.add_learner(&leader, throttled).await;
     world.all_applied().await;
     // After a restart, only a sweep can find what is missing.
     world.node(id.0).machine().flush().unwrap();
@@ -102,9 +100,7 @@ async fn promotion_waits_for_a_lost_attachment_that_has_turned_up() {
     let photo = put(&leader, 1);
     assert!(leader.propose(OFFICER, vec![report(1, &[photo], &[])]).await[0].is_ok());
     world.disk(1).remove_tree(&path(photo)).unwrap();
-    let id = leader.allocate_node().await.unwrap();
-    let learner = world.start_empty(without_scrub(id.0)).await;
-    leader.add_member(member(id.0)).await.unwrap();
+    let (id, learner) = world.add_learner(&leader, without_scrub).await;
     until("it counts as lost", || learner.attachment_status().lost == 1).await;
     put(&leader, 1);
     leader.promote(id).await.unwrap();

@@ -36,8 +36,6 @@ async fn leader_without_majority_cannot_confirm_leadership() {
     let world = World::of(3).await;
     let leader = world.leader().await;
     let led = term(&world.node(leader));
-    for id in (1..=3).filter(|id| *id != leader) {
-        world.kill(id).await;
-    }
+    world.kill_all_but(&[leader]).await;
     assert!(!world.node(leader).features().reads.is_followed(led).await);
 }

@@ -59,9 +59,7 @@ async fn distant_voters_keep_their_leader_and_count_every_heartbeat() {
             "a long link gets as many heartbeats as a short one"
         );
         assert_eq!(leader.heartbeats().1, unanswered, "{round_trip_ms} ms");
-        for id in [1, 2, 3] {
-            world.kill(id).await;
-        }
+        world.kill_all_but(&[]).await;
     }
 }
 
@@ -133,9 +131,7 @@ async fn leader_with_a_valid_lease_but_no_majority_answers_no_read() {
     let world = apart(Duration::from_millis(60)).await;
     let id = world.leader().await;
     let leader = world.node(id);
-    for other in (1..=3).filter(|other| *other != id) {
-        world.kill(other).await;
-    }
+    world.kill_all_but(&[id]).await;
     assert!(leader.features().raft.get_read_linearizer(openraft::ReadPolicy::LeaseRead).await.is_ok());
     assert_eq!(leader.read(ReadMode::Linearizable, None).await.err(), Some(crate::ReadError::NoLeader));
 }
@@ -145,9 +141,7 @@ async fn leader_without_a_majority_pauses_long_enough_for_a_distant_election() {
     let world = apart(Duration::from_millis(150)).await;
     let id = world.leader().await;
     let leader = world.node(id);
-    for other in (1..=3).filter(|other| *other != id) {
-        world.kill(other).await;
-    }
+    world.kill_all_but(&[id]).await;
     let mut pauses = Vec::new();
     for _ in 0..40 {
         let (sent, began) = (leader.heartbeats().0, runtime::now());
@@ -178,9 +172,7 @@ async fn distant_learner_of_near_voters_keeps_up_without_slowing_their_timers() 
     runtime::sleep(Duration::from_secs(5)).await;
     // Only new connections get the delay.
     *world.hub.delay.lock() = Duration::from_millis(100);
-    let id = leader.allocate_node().await.unwrap();
-    let learner = world.start_empty(inline(id.0)).await;
-    leader.add_member(member(id.0)).await.unwrap();
+    let (id, learner) = world.add_learner(&leader, inline).await;
     runtime::sleep(Duration::from_secs(5)).await;
     let (_, unanswered) = leader.heartbeats();
     write(&leader, world.item()).await;

@@ -68,9 +68,7 @@ async fn log_time_ignores_leader_clock_jump() {
     world.kill(world.follower().await).await;
     // A node follows a step of this size, so only the other clock can hold log time back.
     clock.0.store(crate::steady::STEP_MS_MAX / 2, Ordering::Relaxed);
-    for _ in 0..20 {
-        write(&node, world.item()).await;
-    }
+    world.write_items(&node, 20).await;
     let log_ms = node.view().ledger().unwrap().log_time.0;
     let now_ms = SystemClock.now().0;
     assert!(log_ms < now_ms + 60_000, "log time {log_ms}, clock {now_ms}");
@@ -91,9 +89,7 @@ async fn step_of_all_clocks_is_followed_only_after_a_majority_restarts() {
         restart(id).await;
     }
     let log_time_after_writes = async || {
-        for _ in 0..5 {
-            write(&world.node(3), world.item()).await;
-        }
+        world.write_items(&world.node(3), 5).await;
         world.all_applied().await;
         world.node(3).view().ledger().unwrap().log_time.0
     };

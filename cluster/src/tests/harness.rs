@@ -10,7 +10,8 @@ use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use store::engine::Disk;
-use store::{Engine, Identity, MemoryDisk, StateMemory, create_on, open_on};
+use store::engine::disk::Space;
+use store::{Engine, Identity, MemoryDisk, MemoryEngine, StateMemory, create_on, open_on};
 use tally::command::{Command, Item, Principal, RequestIdentity};
 use tally::ids::{Fingerprint, NodeId, RequestKey};
 use tally::outcome::{Answer, Outcome};
@@ -19,10 +20,10 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, ReadHalf, W
 use crate::rpc::clones::Runs;
 use crate::rpc::identity::LocalIdentity;
 use crate::rpc::peers::Peers;
-use crate::runtime;
 use crate::settings::{AttachmentRates, LogRetention, Settings};
 use crate::timers::Timers;
 use crate::{BoxedIo, Cluster, Dial, Member, OperateError, PeerIdentity, ProposeError, Purpose, StartError};
+use crate::{MemberRole, runtime};
 
 pub(super) const CLUSTER: [u8; 16] = [0xc1; 16];
 pub(super) const TIMEOUT: Duration = Duration::from_mins(1);
@@ -200,9 +201,27 @@ impl World<MemoryDisk> {
         Self::on((1..=count).map(|id| (id, MemoryDisk::new())).collect()).await
     }
 
-    pub(super) async fn start_empty(&mut self, settings: Settings) -> Cluster<store::MemoryEngine> {
+    pub(super) async fn start_empty(&mut self, settings: Settings) -> Cluster<MemoryEngine> {
         self.add_disk(settings.node.0, MemoryDisk::new());
         self.start(settings).await
+    }
+
+    /// Starts an empty node under a new id, and adds it through `peer` as a learner or an edge.
+    pub(super) async fn add_learner(
+        &mut self,
+        peer: &Cluster<MemoryEngine>,
+        settings: impl Fn(u64) -> Settings,
+    ) -> (NodeId, Cluster<MemoryEngine>) {
+        let id = peer.allocate_node().await.unwrap();
+        let node = self.start_empty(settings(id.0)).await;
+        let role = if node.settings().edge { MemberRole::Edge } else { member(id.0).role };
+        peer.add_member(Member { role, ..member(id.0) }).await.unwrap();
+        (id, node)
+    }
+
+    /// Sets the free space of a node's disk of 100 GiB.
+    pub(super) fn set_free_space(&self, id: u64, percent: u64) {
+        self.disk(id).set_space(Space { free_bytes: percent << 30, total_bytes: 100 << 30 });
     }
 }
 
@@ -321,6 +340,14 @@ impl<D: Disk> World<D> {
         node.features().raft.shutdown().await.unwrap();
     }
 
+    /// Kills all running nodes except `survivors`.
+    pub(super) async fn kill_all_but(&self, survivors: &[u64]) {
+        let running: Vec<u64> = self.hub.running.lock().keys().map(|id| id.0).collect();
+        for id in running.into_iter().filter(|id| !survivors.contains(id)) {
+            self.kill(id).await;
+        }
+    }
+
     /// Waits until all running nodes agree on the leader.
     pub(super) async fn leader(&self) -> u64 {
         let mut leader = None;
@@ -356,6 +383,13 @@ impl<D: Disk> World<D> {
     pub(super) fn item(&self) -> Item {
         let number = self.keys.fetch_add(1, Ordering::Relaxed);
         item_with_key(number)
+    }
+
+    /// Writes `count` items through a node, one after another.
+    pub(super) async fn write_items(&self, node: &Cluster<D::Engine>, count: usize) {
+        for _ in 0..count {
+            write(node, self.item()).await;
+        }
     }
 
     /// Waits until every running node has applied up to the highest log index among them.

@@ -81,9 +81,7 @@ async fn wiped_node_cannot_rejoin_with_same_id() {
     let node = world.start_empty(settings).await;
     // The others continue, and the wiped node receives nothing.
     let leader = world.node(world.leader_of_others(wiped).await);
-    for _ in 0..5 {
-        super::harness::write(&leader, world.item()).await;
-    }
+    world.write_items(&leader, 5).await;
     assert_eq!((node.leader(), node.applied_index()), (None, 0));
     let membership: BTreeMap<_, _> =
         node.status().members.into_iter().map(|status| (status.member.id, status.role)).collect();

@@ -15,7 +15,7 @@ use crate::adapter::entry::raft_entry;
 use crate::handle::start::REPLAYED_BYTES_MAX;
 use crate::timers::Timers;
 use crate::types::{raft_log_id, raft_vote};
-use crate::{Member, MemberRole, OperateError, Role, Settings};
+use crate::{OperateError, Role, Settings};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_writes_succeed_during_leadership_transfer() {
@@ -116,14 +116,12 @@ async fn membership_change_without_live_majority_is_refused() {
 async fn edge_node_serves_reads_but_cannot_vote_or_write() {
     let mut world = World::of(3).await;
     let leader = world.node(world.leader().await);
-    let id = leader.allocate_node().await.unwrap().0;
-    let edge = world.start_empty(Settings { edge: true, ..settings(id) }).await;
-    leader.add_member(Member { role: MemberRole::Edge, ..member(id) }).await.unwrap();
+    let (id, edge) = world.add_learner(&leader, |id| Settings { edge: true, ..settings(id) }).await;
     let given = number(&write(&leader, world.item()).await);
     until("it follows", || edge.view().ledger().unwrap().next_node.0 > given).await;
     let view = edge.read(crate::ReadMode::Linearizable, None).await.unwrap();
     assert!(view.ledger().unwrap().next_node.0 > given);
-    let refused = leader.promote(NodeId(id)).await.unwrap_err();
+    let refused = leader.promote(id).await.unwrap_err();
     assert!(matches!(refused, OperateError::Precondition(_)), "{refused}");
     let results = edge.propose(Principal::System, vec![world.item()]).await;
     assert_eq!(results, [Err(crate::ProposeError::NoLeader)]);
@@ -169,12 +167,10 @@ async fn removed_or_replaced_leader_transfers_leadership_first() {
     // The leader can also be replaced. This request goes to a follower, which forwards it.
     let leader = world.leader().await;
     let other = world.node(world.follower().await);
-    let id = other.allocate_node().await.unwrap().0;
-    world.start_empty(settings(id)).await;
-    other.add_member(member(id)).await.unwrap();
-    other.replace(NodeId(leader), NodeId(id)).await.unwrap();
+    let (id, _) = world.add_learner(&other, settings).await;
+    other.replace(NodeId(leader), id).await.unwrap();
     // A retry changes nothing.
-    other.replace(NodeId(leader), NodeId(id)).await.unwrap();
+    other.replace(NodeId(leader), id).await.unwrap();
     until("it is gone", || !other.status().members.iter().any(|member| member.member.id.0 == leader)).await;
     world.kill(leader).await;
     world.agree().await;

@@ -25,15 +25,11 @@ async fn roll_back_majority(world: &mut World<MemoryDisk>, elect: bool) -> (u64,
     if elect {
         node.transfer(Some(node.settings().node)).await.unwrap();
     }
-    for _ in 0..10 {
-        write(&node, world.item()).await;
-    }
+    world.write_items(&node, 10).await;
     world.agree().await;
     let committed = node.log().read(0, node.applied_index() + 1, usize::MAX).unwrap();
     drop(node);
-    for id in 1..=3 {
-        world.kill(id).await;
-    }
+    world.kill_all_but(&[]).await;
     for (id, copy) in copies {
         world.add_disk(id, copy);
         world.start(settings(id)).await;
@@ -63,9 +59,7 @@ async fn intact_node_stops_and_keeps_its_log_when_the_majority_was_rolled_back()
         let mut world = World::of(3).await;
         let (intact, committed) = roll_back_majority(&mut world, false).await;
         let leader = world.node(world.leader().await);
-        for _ in 0..writes {
-            write(&leader, world.item()).await;
-        }
+        world.write_items(&leader, writes).await;
         assert_stops_with_its_log(&world, intact, &committed).await;
     }
 }
@@ -85,9 +79,7 @@ async fn peer_restored_from_old_copy_is_fenced_and_stops() {
     world.agree().await;
     let id = world.follower().await;
     let old = world.disk(id).copy();
-    for _ in 0..50 {
-        write(&world.node(id), world.item()).await;
-    }
+    world.write_items(&world.node(id), 50).await;
     world.agree().await;
     world.kill(id).await;
     // An operator restored an old copy of the data: same id, same incarnation, fewer entries.
@@ -119,9 +111,7 @@ async fn old_copy_that_forgot_its_own_election_is_fenced_without_a_leader() {
     node.transfer(Some(node.settings().node)).await.unwrap();
     drop(node);
     world.agree().await;
-    for id in 1..=3 {
-        world.kill(id).await;
-    }
+    world.kill_all_but(&[]).await;
     // The voter must not begin a later term, which would replace its vote.
     let timers = Timers { heartbeat_ms: 100, election_min_ms: 600_000, election_max_ms: 700_000 };
     let voter = world.start(Settings { timers, ..settings(id % 3 + 1) }).await;
@@ -137,9 +127,7 @@ async fn successor_that_gets_a_vote_unasked_is_not_fenced_and_can_lead() {
     let world = World::of(3).await;
     world.agree().await;
     let id = world.follower().await;
-    for id in 1..=3 {
-        world.kill(id).await;
-    }
+    world.kill_all_but(&[]).await;
     // The voter must not begin a later term, which would replace its vote.
     let timers = Timers { heartbeat_ms: 100, election_min_ms: 600_000, election_max_ms: 700_000 };
     let voter = world.start(Settings { timers, ..settings(id % 3 + 1) }).await;

@@ -17,9 +17,7 @@ async fn leave_behind(world: &World<MemoryDisk>) -> (Settings, u64) {
     let behind = world.node(away).status().last_index;
     world.kill(away).await;
     let leader = world.node(world.leader().await);
-    for _ in 0..60 {
-        write(&leader, world.item()).await;
-    }
+    world.write_items(&leader, 60).await;
     // The housekeeping task purges log entries once they are in a snapshot and in the flushed state.
     let index = leader.snapshot().await.unwrap();
     assert!(index > behind);
@@ -47,9 +45,7 @@ async fn slow_transfer(world: &World<MemoryDisk>) -> [Cluster<MemoryEngine>; 3] 
         assert!(results.iter().all(Result::is_ok));
     }
     purge(&sender).await;
-    for _ in 0..5 {
-        write(&sender, world.item()).await;
-    }
+    world.write_items(&sender, 5).await;
     world.all_applied().await;
     purge(&other).await;
     *world.hub.bulk_delay.lock() = Duration::from_millis(100);
@@ -148,9 +144,7 @@ async fn peer_that_loses_an_installed_snapshot_is_fenced_and_stops() {
 async fn log_is_never_purged_beyond_persisted_state() {
     let world = World::of(1).await;
     let node = world.node(1);
-    for _ in 0..40 {
-        write(&node, world.item()).await;
-    }
+    world.write_items(&node, 40).await;
     let index = node.snapshot().await.unwrap();
     until("a purge", || node.status().purged > 0).await;
     let persisted = node.machine().persisted_applied().map_or(0, |id| id.index);

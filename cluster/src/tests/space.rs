@@ -1,7 +1,5 @@
 //! Tests what happens when disks fill up, and when space is freed again.
 
-use store::MemoryDisk;
-use store::engine::disk::Space;
 use tally::command::Principal;
 use tally::ids::{AccountId, SessionId};
 
@@ -10,10 +8,6 @@ use crate::{DiskLevel, ProposeError};
 
 /// A client whose session was never opened. Its writes reach the log like any client's, but are refused when applied.
 const CLIENT: Principal = Principal::Session { account: AccountId(7), session: SessionId([7; 16]) };
-
-fn fill(world: &World<MemoryDisk>, id: u64, percent_free: u64) {
-    world.disk(id).set_space(Space { free_bytes: percent_free << 30, total_bytes: 100 << 30 });
-}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_client_writes_are_refused_when_most_disks_are_full() {
@@ -25,8 +19,8 @@ async fn only_client_writes_are_refused_when_most_disks_are_full() {
     };
     submit(1).await.unwrap();
     // On this 100 GiB disk, `Scarce` begins at 4 GiB of free space and `Critical` at 2 GiB.
-    fill(&world, 1, 3);
-    fill(&world, 2, 3);
+    world.set_free_space(1, 3);
+    world.set_free_space(2, 3);
     until("two are scarce", || {
         world.node(1).disk_pressure() == DiskLevel::Scarce
             && world.node(2).disk_pressure() == DiskLevel::Scarce
@@ -43,7 +37,7 @@ async fn only_client_writes_are_refused_when_most_disks_are_full() {
     }
     write(&world.node(3), world.item()).await;
 
-    fill(&world, 1, 50);
+    world.set_free_space(1, 50);
     until("there is room again", || world.node(1).disk_pressure() == DiskLevel::Plenty).await;
     while submit(3).await == Err(ProposeError::DiskFull) {
         assert!(crate::runtime::now() < deadline, "clients may not write again");
@@ -58,12 +52,12 @@ async fn writes_succeed_when_one_disk_fills_as_another_recovers() {
     let mut free = (leader + 1) % 3 + 1;
     let known =
         |id: u64| world.node(leader).features().disk.pressure_of(tally::ids::NodeId(id)) == DiskLevel::Scarce;
-    fill(&world, full, 3);
+    world.set_free_space(full, 3);
     until("the leader knows", || known(full)).await;
     for _ in 0..3 {
         std::mem::swap(&mut full, &mut free);
-        fill(&world, free, 50);
-        fill(&world, full, 3);
+        world.set_free_space(free, 50);
+        world.set_free_space(full, 3);
         while !known(full) || known(free) {
             let answer = world.node(leader).propose(CLIENT, vec![world.item()]).await.pop().unwrap();
             answer.unwrap();
@@ -75,7 +69,7 @@ async fn writes_succeed_when_one_disk_fills_as_another_recovers() {
 async fn follower_with_full_disk_refuses_client_entries_until_space_is_freed() {
     let world = World::of(3).await;
     let full = world.follower().await;
-    fill(&world, full, 1);
+    world.set_free_space(full, 1);
     until("it is critical", || world.node(full).disk_pressure() == DiskLevel::Critical).await;
     let leader = world.node(world.leader_of_others(full).await);
     leader.propose(CLIENT, vec![world.item()]).await.pop().unwrap().unwrap();
@@ -91,6 +85,6 @@ async fn follower_with_full_disk_refuses_client_entries_until_space_is_freed() {
     .await;
     let refused = leader.transfer(Some(tally::ids::NodeId(full))).await.unwrap_err();
     assert!(refused.to_string().contains("full"), "{refused}");
-    fill(&world, full, 50);
+    world.set_free_space(full, 50);
     world.agree().await;
 }

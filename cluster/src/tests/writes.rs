@@ -106,8 +106,7 @@ async fn node_without_majority_serves_only_stale_reads() {
     until("a heartbeat was answered", || node.leader_age_ms() >= 0).await;
     assert!(node.read(ReadMode::Bounded { max_age_ms: 60_000 }, None).await.is_ok());
     let far = node.applied_index() + 1_000_000;
-    world.kill(2).await;
-    world.kill(3).await;
+    world.kill_all_but(&[1]).await;
     assert_eq!(node.read(ReadMode::Linearizable, None).await.err(), Some(ReadError::NoLeader));
     let old = node.read(ReadMode::Bounded { max_age_ms: 1_000 }, None).await.err().unwrap();
     assert!(matches!(old, ReadError::TooOld { age_ms } if age_ms > 1_000), "{old}");
@@ -172,9 +171,7 @@ async fn restarted_follower_catches_up() {
     let settings = world.node(away).settings().clone();
     world.kill(away).await;
     let leader = world.node(world.leader().await);
-    for _ in 0..50 {
-        write(&leader, world.item()).await;
-    }
+    world.write_items(&leader, 50).await;
     let back = world.start(settings).await;
     back.wait_ready(TIMEOUT).await.unwrap();
     world.agree().await;
@@ -196,9 +193,7 @@ async fn rocksdb_cluster_keeps_writes_across_full_restart() {
     for id in [1, 2, 3] {
         last = number(&write(&world.node(id), world.item()).await);
     }
-    for id in [1, 2, 3] {
-        world.kill(id).await;
-    }
+    world.kill_all_but(&[]).await;
     for id in [1, 2, 3] {
         world.start(settings(id)).await;
     }
