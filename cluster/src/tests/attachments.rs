@@ -179,7 +179,6 @@ async fn missing_or_damaged_attachment_is_fetched_from_peers() {
     let world = World::of(3).await;
     define_election(&world.node(1)).await;
     let away = world.follower().await;
-    let away_settings = world.node(away).settings().clone();
     world.kill(away).await;
     let leader = world.node(world.leader().await);
     let first = content(1, 600_000);
@@ -190,7 +189,7 @@ async fn missing_or_damaged_attachment_is_fetched_from_peers() {
         report_with(&leader, number, id).await;
         ids.push(id);
     }
-    let back = world.start(away_settings).await;
+    let back = world.start(settings(away)).await;
     back.wait_ready(TIMEOUT).await.unwrap();
     until("it has pulled what it missed", || ids.iter().all(|id| holds(&back, *id))).await;
     until("nothing is missing", || back.attachment_status().missing == 0).await;

@@ -244,7 +244,7 @@ impl<D: Disk> World<D> {
             .await
             .unwrap();
         // Wait for all nodes: a follower may know the leader from a heartbeat but still lack the membership.
-        world.all_applied().await;
+        world.agree().await;
         world
     }
 

@@ -40,7 +40,6 @@ async fn call_as(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn peer_request_with_wrong_identity_is_refused() {
     let world = World::of(3).await;
-    world.agree().await;
     let honest = local_identity(3);
     let certificate = PeerIdentity { cluster: CLUSTER, node: NodeId(3), edge: false };
     assert_eq!(call_as(&world, honest, certificate, member(1), Route::Hello).await, Ok(()));
@@ -74,7 +73,6 @@ async fn peer_request_with_wrong_identity_is_refused() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn wiped_node_cannot_rejoin_with_same_id() {
     let mut world = World::of(3).await;
-    world.agree().await;
     let wiped = world.follower().await;
     world.kill(wiped).await;
     let settings = crate::Settings { incarnation: [0xee; 16], ..super::harness::settings(wiped) };
@@ -91,7 +89,6 @@ async fn wiped_node_cannot_rejoin_with_same_id() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_learns_of_newer_epoch_only_from_voters() {
     let world = World::of(3).await;
-    world.agree().await;
     let later = LocalIdentity { epoch: 2, ..local_identity(3) };
     let certificate = PeerIdentity { cluster: CLUSTER, node: NodeId(3), edge: false };
     // A request from a newer epoch does not stop the node if it comes from an edge, or if the sender's id does not

@@ -222,7 +222,6 @@ async fn change_planned_on_outdated_membership_is_refused() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn membership_change_waits_for_commit_in_current_term() {
     let world = World::of(3).await;
-    world.agree().await;
     let leader = world.node(world.leader().await);
     let next = world.node(world.follower().await);
     let earlier = leader.features().membership.basis().await.unwrap();
@@ -250,7 +249,6 @@ async fn membership_change_waits_for_commit_in_current_term() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leader_is_reelected_after_transfer_to_dead_successor() {
     let world = World::of(3).await;
-    world.agree().await;
     let leader = world.node(world.leader().await);
     let others: Vec<_> = world.all().into_iter().filter(|node| !node.is_leader()).collect();
     // Prevent the followers from starting an election.
@@ -271,7 +269,6 @@ async fn leader_is_reelected_after_transfer_to_dead_successor() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ineligible_leader_steps_down_after_transfer_to_dead_successor() {
     let world = World::of(3).await;
-    world.agree().await;
     let leader = world.node(world.leader().await);
     let successor = world.follower().await;
     for node in world.all() {
@@ -304,7 +301,6 @@ async fn removing_one_voter_passes_through_a_joint_configuration() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restarted_follower_refuses_votes_during_leader_lease() {
     let world = World::of(3).await;
-    world.agree().await;
     let leader = world.leader().await;
     let follower = world.follower().await;
     let candidate = (1..=3).find(|id| ![leader, follower].contains(id)).unwrap();

@@ -18,7 +18,6 @@ async fn refusal_after_restart(world: &World<MemoryDisk>, id: u64) -> String {
 /// Copies the data of two nodes, and commits ten entries. Then stops all nodes, and starts the two on their copies.
 /// Returns the third node's id and its committed entries. With `elect`, the third node wins a term after the copy.
 async fn roll_back_majority(world: &mut World<MemoryDisk>, elect: bool) -> (u64, Vec<LogEntry>) {
-    world.agree().await;
     let intact = world.follower().await;
     let copies: Vec<_> = (1..=3).filter(|id| *id != intact).map(|id| (id, world.disk(id).copy())).collect();
     let node = world.node(intact);
@@ -76,7 +75,6 @@ async fn intact_node_stops_when_the_majority_elects_again_in_its_term() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn peer_restored_from_old_copy_is_fenced_and_stops() {
     let mut world = World::of(3).await;
-    world.agree().await;
     let id = world.follower().await;
     let old = world.disk(id).copy();
     world.write_items(&world.node(id), 50).await;
@@ -104,7 +102,6 @@ async fn peer_restored_from_old_copy_is_fenced_and_stops() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn old_copy_that_forgot_its_own_election_is_fenced_without_a_leader() {
     let mut world = World::of(3).await;
-    world.agree().await;
     let id = world.follower().await;
     let old = world.disk(id).copy();
     let node = world.node(id);
@@ -125,7 +122,6 @@ async fn old_copy_that_forgot_its_own_election_is_fenced_without_a_leader() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn successor_that_gets_a_vote_unasked_is_not_fenced_and_can_lead() {
     let world = World::of(3).await;
-    world.agree().await;
     let id = world.follower().await;
     world.kill_all_but(&[]).await;
     // The voter must not begin a later term, which would replace its vote.

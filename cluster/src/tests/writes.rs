@@ -168,11 +168,10 @@ async fn oversized_item_fails_without_affecting_others() {
 async fn restarted_follower_catches_up() {
     let world = World::of(3).await;
     let away = world.follower().await;
-    let settings = world.node(away).settings().clone();
     world.kill(away).await;
     let leader = world.node(world.leader().await);
     world.write_items(&leader, 50).await;
-    let back = world.start(settings).await;
+    let back = world.start(settings(away)).await;
     back.wait_ready(TIMEOUT).await.unwrap();
     world.agree().await;
     until("its age is known", || back.leader_age_ms() >= 0).await;
