@@ -1,24 +1,16 @@
 //! Expired sessions are removed automatically.
 
 use tally::account::Role;
-use tally::command::{Command, Item, Principal, Proof};
-use tally::ids::{AccountId, SessionId};
+use tally::command::{Command, Item, Principal};
+use tally::ids::SessionId;
 use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
-use tally::sample::{account_definition, item, password_hash};
+use tally::sample::{account_definition, item, password_hash, session_with};
 
 use super::harness::{World, until};
 
 fn open(number: u8, lifetime_ms: u64) -> Item {
-    item(Command::OpenSession {
-        session: SessionId([number; 16]),
-        account: AccountId(1),
-        proof: Proof::Password(password_hash("admin")),
-        second_factor_step: None,
-        lifetime_ms,
-        idle_ms: lifetime_ms,
-        address: None,
-    })
+    item(session_with(number, 1, password_hash("admin"), lifetime_ms))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

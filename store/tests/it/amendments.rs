@@ -10,16 +10,16 @@ use tally::amendment::{
     Withdrawal,
 };
 use tally::audit::{Actor, AuditEvent, AuditRecord};
-use tally::command::{
-    Command, FormStep, Header, Item, Principal, Proposal, RequestIdentity, StationDefinition,
-};
+use tally::command::{Command, FormStep, Header, Item, Principal, Proposal, StationDefinition};
 use tally::contest::Contest;
-use tally::ids::{AttachmentId, Fingerprint, LogTime, NodeId, RequestKey};
+use tally::ids::{AttachmentId, LogTime, NodeId};
 use tally::model::{Model, catalog};
 use tally::outcome::{Answer, Outcome, Refusal};
 use tally::query::StateQueries as _;
 use tally::region::{RegionCode, StationCode};
 use tally::row::{Row, RowKey};
+use tally::sample;
+use tally::sample::amend;
 use tally::station::{CountKind, StationKind};
 
 use crate::elections::contest;
@@ -31,10 +31,6 @@ use crate::golden::golden_values;
 /// Numbers 0 to 2 are existing stations of the sample country. Higher numbers give codes that are unused at first.
 fn code(number: u64) -> StationCode {
     station(if number < 3 { number } else { number + 9 })
-}
-
-fn amend(amendment: Amendment) -> Command {
-    Command::Amend { amendment, reason: "SK 1".to_owned() }
 }
 
 fn unkeyed(commands: impl IntoIterator<Item = Command>) -> Vec<Item> {
@@ -80,7 +76,7 @@ fn item() -> impl Strategy<Value = Item> {
             15 | 16 => FormStep::Correct { revision: 1, submission }.on(contest, station),
             _ => FormStep::Report { submission }.on(contest, station),
         };
-        let request = RequestIdentity { key: RequestKey([key; 16]), fingerprint: Fingerprint([0; 16]) };
+        let request = sample::request(key, 0);
         Item { request: (key < 20).then_some(request), command }
     })
 }

@@ -8,17 +8,16 @@ use store::codec::{decode_answers, decode_proposal, decode_row, encode_proposal}
 use store::{LogId, Manifest, ManifestFile, SnapshotMeta};
 use tally::account::{Account, ActivationCode, CodeUse, Role, Scope, SecondFactor, Session};
 use tally::audit::{AccountChange, Actor, AuditEvent, AuditRecord, Observation, RejectionKind};
-use tally::command::{
-    AccountDefinition, Command, FormStep, Item, NewCredential, Proof, Proposal, RequestIdentity,
-};
+use tally::command::{AccountDefinition, Command, FormStep, Item, NewCredential, Proof, Proposal};
 use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::form::Field;
-use tally::ids::{AccountId, AttachmentId, Fingerprint, FormDigest, LogTime, NodeId, RequestKey, SessionId};
+use tally::ids::{AccountId, AttachmentId, FormDigest, LogTime, NodeId, RequestKey, SessionId};
 use tally::model::Model;
 use tally::outcome::{Answer, DefinitionProblem, FormProblem, Outcome, Refusal};
 use tally::region::{Level, RegionCode};
 use tally::row::{Row, RowKey};
 use tally::rules::{Flag, RuleId, Severity};
+use tally::sample;
 use tally::station::TallyState;
 
 use crate::fixture::{form, founding, ppwp, proposal, proposals, reports, station, submission};
@@ -83,7 +82,7 @@ fn every_command() -> Vec<Proposal> {
             AccountDefinition { credential: NewCredential::Code([9; 32]), ..account },
         ]),
     ];
-    let request = Some(RequestIdentity { key: RequestKey([1; 16]), fingerprint: Fingerprint([2; 16]) });
+    let request = Some(sample::request(1, 2));
     let items = commands.into_iter().map(|command| Item { request, command }).collect();
     founding().into_iter().chain(reports(1)).chain([proposal(9, items)]).collect()
 }
@@ -186,8 +185,7 @@ fn epoch() -> EpochRecord {
 fn every_row() -> Vec<(RowKey, Row)> {
     let mut model = Model::default();
     let mut asked = reports(1);
-    asked[0].items[0].request =
-        Some(RequestIdentity { key: RequestKey([1; 16]), fingerprint: Fingerprint([2; 16]) });
+    asked[0].items[0].request = Some(sample::request(1, 2));
     if let Command::OnForm { step: FormStep::Report { submission, .. }, .. } = &mut asked[0].items[0].command
     {
         submission.attachments = vec![AttachmentId([5; 32])];

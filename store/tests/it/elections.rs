@@ -41,14 +41,8 @@ pub(crate) fn contest(number: usize) -> Contest {
         name: name.to_owned(),
         kind: "pdpr".to_owned(),
         regions: vec![RegionCode::parse(region).unwrap()],
-        partial_forms: false,
-        photo_required: false,
-        reason_required: false,
-        poll_day: None,
         options: parties.into_iter().enumerate().map(option).collect(),
-        exemptions: Vec::new(),
-        index: 0,
-        status: tally::amendment::ContestStatus::default(),
+        ..tally::sample::contest()
     }
 }
 

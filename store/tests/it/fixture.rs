@@ -11,11 +11,9 @@ use store::{
     RocksDisk, SnapshotHandle, StateMemory, StoreError, codec, create_on,
 };
 use tally::account::{Role, Scope};
-use tally::command::{
-    AccountDefinition, Command, FormStep, Item, NewCredential, Principal, Proposal, RequestIdentity,
-};
-use tally::form::{Ballots, Form, People, Turnout};
-use tally::ids::{AttachmentId, Fingerprint, RequestKey};
+use tally::command::{AccountDefinition, Command, FormStep, Item, NewCredential, Principal, Proposal};
+use tally::form::Form;
+use tally::ids::AttachmentId;
 use tally::region::{RegionCode, StationCode};
 use tally::rules::RuleSet;
 use tally::sample::{self, ADMIN, CLUSTER, Country, item};
@@ -139,22 +137,7 @@ pub(crate) fn founding() -> Vec<Proposal> {
 }
 
 pub(crate) fn form(votes: [u32; 3], invalid: u32) -> Form {
-    let valid: u32 = votes.iter().sum();
-    let total = valid + invalid;
-    let half = People { male: total / 2, female: total - total / 2, total };
-    let none = People::default();
-    Form {
-        registered: Some(half),
-        turnout: Some(Turnout { dpt: half, dptb: none, dpk: none, total: half }),
-        registered_total: None,
-        turnout_total: None,
-        ballots: Some(Ballots { received: total, used: total, returned: 0, unused: 0 }),
-        disabled: Some(none),
-        votes: votes.to_vec(),
-        valid: Some(valid),
-        invalid: Some(invalid),
-        total: Some(total),
-    }
+    sample::form(&votes, invalid, 0)
 }
 
 pub(crate) fn submission(form: Form) -> Submission {
@@ -186,10 +169,7 @@ fn command() -> impl Strategy<Value = Command> {
 }
 
 fn any_item() -> impl Strategy<Value = Item> {
-    let request = (0..12_u8, 0..2_u8).prop_map(|(key, fingerprint)| RequestIdentity {
-        key: RequestKey([key; 16]),
-        fingerprint: Fingerprint([fingerprint; 16]),
-    });
+    let request = (0..12_u8, 0..2_u8).prop_map(|(key, fingerprint)| sample::request(key, fingerprint));
     (proptest::option::weighted(0.8, request), command())
         .prop_map(|(request, command)| Item { request, command })
 }

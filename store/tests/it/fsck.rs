@@ -7,10 +7,9 @@ use store::engine::{Batch, Direction, Disk, Engine, OpenMode};
 use store::fsck::{Report, fsck_on};
 use store::scrub::ScrubResult;
 use store::{Log, Machine, Options, StoreError, open_on};
-use tally::command::RequestIdentity;
-use tally::ids::{Fingerprint, RequestKey};
 use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
+use tally::sample;
 use tally::station::Tally;
 
 use crate::fixture::{
@@ -24,8 +23,7 @@ fn fill<E: Engine>(log: &Log<E>, machine: &Machine<E>) {
     all.extend(reports(STATIONS));
     all.push(mark(1));
     for (number, proposal) in (0_u8..).zip(all.iter_mut().skip(4)) {
-        let identity = RequestIdentity { key: RequestKey([number; 16]), fingerprint: Fingerprint([9; 16]) };
-        proposal.items[0].request = Some(identity);
+        proposal.items[0].request = Some(sample::request(number, 9));
     }
     append(log, &entries(1, &all));
     apply(machine, 1, &all);

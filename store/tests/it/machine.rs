@@ -296,10 +296,7 @@ fn membership_and_recorded_state_hashes_survive_restart() {
 fn retry_in_a_later_batch_gets_the_original_outcome() {
     let (_disk, (_log, machine)) = founded();
     let mut asked = reports(1);
-    asked[0].items[0].request = Some(tally::command::RequestIdentity {
-        key: tally::ids::RequestKey([1; 16]),
-        fingerprint: tally::ids::Fingerprint([2; 16]),
-    });
+    asked[0].items[0].request = Some(tally::sample::request(1, 2));
     let first = machine.apply(entries(5, &asked)).unwrap();
     let second = machine.apply(entries(6, &asked)).unwrap();
     assert!(matches!(first[0][0], Answer { outcome: Outcome::Tallied { .. }, replay: false }));

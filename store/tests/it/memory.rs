@@ -4,11 +4,10 @@ use std::ops::ControlFlow;
 
 use store::scrub::ScrubResult;
 use store::{MemoryDisk, Options, StateMemory, create_on, open_on};
-use tally::command::{Command, Proposal, RequestIdentity, StationDefinition};
-use tally::ids::{Fingerprint, RequestKey};
+use tally::command::{Command, Proposal, StationDefinition};
 use tally::outcome::{Outcome, Refusal};
 use tally::query::StateQueries as _;
-use tally::sample::item;
+use tally::sample::{self, item};
 use tally::station::StationKind;
 
 use crate::fixture::{
@@ -21,8 +20,7 @@ fn keyed_reports() -> Vec<Proposal> {
     let mut all = reports(STATIONS);
     for (proposal, key) in all.iter_mut().zip(0..) {
         let item = &mut proposal.items[0];
-        item.request =
-            Some(RequestIdentity { key: RequestKey([key; 16]), fingerprint: Fingerprint([0; 16]) });
+        item.request = Some(sample::request(key, 0));
         if let Command::OnForm { step: tally::command::FormStep::Report { submission }, .. } =
             &mut item.command
         {

@@ -22,13 +22,7 @@ fn id() -> ContestId {
 
 /// A country with the contest `uji`. Each of `forms` has a province and the votes of its first station.
 fn country(kind: &str, regions: &[&str], names: &[&str], forms: &[(u32, &[u32])]) -> Arc<Country> {
-    let option = |(order, name): (u32, &&str)| ContestOption {
-        id: order.to_string(),
-        name: (*name).to_owned(),
-        order,
-        color: None,
-        party: None,
-    };
+    let option = |(order, name): (u32, &&str)| sample::option(&order.to_string(), name, order);
     let contest = Contest {
         id: id(),
         kind: kind.to_owned(),

@@ -297,7 +297,7 @@ async fn invalidation_is_not_lost_if_the_change_becomes_visible_later() {
     let code = station("1101011001002");
     fixture.publisher.round().unwrap();
     // Mark the station's regions dirty before the form is visible. The next round clears that mark too early.
-    fixture.country.mark_early(code);
+    fixture.country.mark(code);
     fixture.publisher.round().unwrap();
     fixture.country.report_unmarked(code, form([90, 30, 20]));
     fixture.publisher.round().unwrap();

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use api_reads::fixture::{Country, station};
+use api_reads::fixture::Country;
 use api_reads::ports::Queries as _;
 use api_reads::search::SearchMatch;
-use tally::command::{Command, Principal, RegionDefinition, StationDefinition};
+use tally::command::{Command, Principal, RegionDefinition};
 use tally::region::{Level, RegionCode};
-use tally::station::StationKind;
+use tally::sample::station_definition;
 
 use super::{Gazetteer, RETRY_INTERVAL, Search};
 
@@ -106,13 +106,8 @@ fn search_understands_aliases_and_numbered_village_names() {
         name: name.into(),
     };
     country.accept(Principal::Operator, Command::DefineRegions(regions.map(region).into()));
-    let station = |code| StationDefinition {
-        code: station(code),
-        kind: StationKind::Home,
-        name: None,
-        registered: None,
-    };
-    let stations = ["1101012101002", "1101012101003", "1101012102002", "1101012102003"].map(station);
+    let stations =
+        ["1101012101002", "1101012101003", "1101012102002", "1101012102003"].map(station_definition);
     country.accept(Principal::Operator, Command::DefineStations(stations.into()));
     for (text, code) in [
         ("DIY", "34"),

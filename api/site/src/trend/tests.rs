@@ -159,11 +159,8 @@ fn restarts_do_not_change_the_series() {
 /// A constituency of the DPR with two parties, and a candidate of `party`.
 fn constituency(id: &str, party: &str) -> Contest {
     let line = |(order, (name, party)): (u32, (&str, &str))| ContestOption {
-        id: order.to_string(),
-        name: name.to_owned(),
-        order,
-        color: None,
         party: Some(party.to_owned()),
+        ..sample::option(&order.to_string(), name, order)
     };
     Contest {
         id: ContestId::parse(id).unwrap(),

@@ -9,8 +9,8 @@ mod world;
 
 pub use country::{ACCOUNTS, Country, STATIONS};
 pub use parts::{
-    ADMIN, CLUSTER, FOUNDED_AT, account_definition, contest, found, importer, item, open_session,
-    password_hash, ppwp, proposal, region, region_definition, signed_in, station, station_definition,
-    to_lone_totals,
+    ADMIN, CLUSTER, FOUNDED_AT, account_definition, amend, contest, form, found, importer, item,
+    open_session, option, password_hash, ppwp, proposal, region, region_definition, request, session_with,
+    signed_in, station, station_definition, to_lone_totals,
 };
 pub use world::World;

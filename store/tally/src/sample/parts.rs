@@ -5,13 +5,14 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use crate::account::{Role, Scope};
+use crate::amendment::Amendment;
 use crate::command::{
     AccountDefinition, Command, Header, Item, NewCredential, Proof, Proposal, RegionDefinition,
-    StationDefinition,
+    RequestIdentity, StationDefinition,
 };
 use crate::contest::{Contest, ContestOption, ContestStatus};
-use crate::form::Form;
-use crate::ids::{AccountId, ContestId, ImportId, LogTime, NodeId, SessionId};
+use crate::form::{Ballots, Form, People, Turnout};
+use crate::ids::{AccountId, ContestId, Fingerprint, ImportId, LogTime, NodeId, RequestKey, SessionId};
 use crate::principal::Principal;
 use crate::region::{RegionCode, StationCode};
 use crate::station::StationKind;
@@ -48,14 +49,16 @@ pub const fn signed_in(number: u8) -> Principal {
     Principal::Session { account, session: SessionId([number; 16]) }
 }
 
+/// An option without a colour or a party.
+pub fn option(id: &str, name: &str, order: u32) -> ContestOption {
+    ContestOption { id: id.into(), name: name.into(), order, color: None, party: None }
+}
+
 /// The presidential contest of 2024.
 pub fn contest() -> Contest {
-    let option = |(id, order): (&str, u32)| ContestOption {
-        id: id.into(),
-        name: format!("PASANGAN CALON {order}"),
-        order,
+    let pair = |(id, order): (&str, u32)| ContestOption {
         color: Some("#8CB9BD".into()),
-        party: None,
+        ..option(id, &format!("PASANGAN CALON {order}"), order)
     };
     Contest {
         id: ppwp(),
@@ -66,7 +69,7 @@ pub fn contest() -> Contest {
         photo_required: false,
         reason_required: false,
         poll_day: None,
-        options: [("100025", 1), ("100026", 2), ("100027", 3)].map(option).into(),
+        options: [("100025", 1), ("100026", 2), ("100027", 3)].map(pair).into(),
         exemptions: Vec::new(),
         index: 0,
         status: ContestStatus::default(),
@@ -109,7 +112,8 @@ pub fn open_session(number: u8, account: u64, username: &str) -> Command {
     session_with(number, account, password_hash(username), SESSION_MS)
 }
 
-pub(super) fn session_with(number: u8, account: u64, password_hash: String, lifetime_ms: u64) -> Command {
+/// Like [`open_session`], with this password hash, and this lifetime and idle timeout.
+pub fn session_with(number: u8, account: u64, password_hash: String, lifetime_ms: u64) -> Command {
     Command::OpenSession {
         session: SessionId([number; 16]),
         account: AccountId(account),
@@ -124,6 +128,34 @@ pub(super) fn session_with(number: u8, account: u64, password_hash: String, life
 /// A command without a request key.
 pub const fn item(command: Command) -> Item {
     Item { request: None, command }
+}
+
+/// A request whose key and fingerprint each repeat one byte.
+pub const fn request(key: u8, fingerprint: u8) -> RequestIdentity {
+    RequestIdentity { key: RequestKey([key; 16]), fingerprint: Fingerprint([fingerprint; 16]) }
+}
+
+/// The command that makes an amendment, with a decree as its reason.
+pub fn amend(amendment: Amendment) -> Command {
+    Command::Amend { amendment, reason: "SK 1".into() }
+}
+
+/// A form whose numbers add up. Of its listed voters, `absent` did not vote.
+pub fn form(votes: &[u32], invalid: u32, absent: u32) -> Form {
+    let valid: u32 = votes.iter().sum();
+    let total = valid + invalid;
+    let people = |total: u32| People { male: total / 2, female: total - total / 2, total };
+    Form {
+        registered: Some(people(total + absent)),
+        turnout: Some(Turnout { dpt: people(total), total: people(total), ..Turnout::default() }),
+        ballots: Some(Ballots { received: total + absent, used: total, returned: 0, unused: absent }),
+        disabled: Some(people(0)),
+        votes: votes.into(),
+        valid: Some(valid),
+        invalid: Some(invalid),
+        total: Some(total),
+        ..Form::default()
+    }
 }
 
 /// A proposal from node 1, made `after_ms` milliseconds after the cluster was founded.

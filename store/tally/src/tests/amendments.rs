@@ -15,17 +15,10 @@ use crate::station::{CountKind, EventKind, Submission, TallyState};
 
 use super::fixtures;
 use super::world::{
-    ADMIN, ADMIN_OF_PROVINCE, CERTIFIER, FIRST, OFFICER, STATIONS, World, answer_of, at_level,
+    ADMIN, ADMIN_OF_PROVINCE, CERTIFIER, FIRST, FREE, OFFICER, STATIONS, World, amend, answer_of, at_level,
     certification_of, complaint_of, correction_of, hold_of, ppwp, region, release_of, report_of, request,
     station, station_definition, whole,
 };
-
-/// An unused station code in the next village.
-const FREE: &str = "1101012002007";
-
-fn amend(amendment: Amendment) -> Command {
-    Command::Amend { amendment, reason: "SK 1".into() }
-}
 
 fn obstructed(world: &mut World, command: Command, obstacle: Obstacle) {
     assert_eq!(world.refusal(ADMIN, command), Refusal::Obstructed(obstacle));

@@ -21,18 +21,11 @@ use crate::row::{Row, RowKey};
 
 use super::world::{
     ADMIN, AUDITOR, CERTIFIER, HERE, OFFICER, READERS, World, answer_of, complaint_of, correction_of, ppwp,
-    report_of, request, station, whole,
+    reported, request, station, whole,
 };
 
 const ELSEWHERE: &str = "1201012001001";
 const PUBLIC: Principal = Principal::Public;
-
-/// A test world in which one station has reported.
-fn reported() -> World {
-    let mut world = World::new();
-    world.accept(OFFICER, report_of(HERE, whole()));
-    world
-}
 
 fn complain_with(kind: ComplaintKind, field: Option<Field>, read: Option<u32>, text: &str) -> Command {
     let complaint = NewComplaint { kind, field, read, text: text.into() };

@@ -19,20 +19,13 @@ use crate::station::{
 };
 
 use super::world::{
-    ADMIN, ADMIN_OF_PROVINCE, AUDITOR, CERTIFIER, FIRST, HERE, OFFICER, READERS, STATIONS, World, at_level,
-    certification_of, correction_of, hold_of, ppwp, release_of, report_of, review_of, station,
-    station_definition, whole,
+    ADMIN, ADMIN_OF_PROVINCE, AUDITOR, CERTIFIER, FIRST, FREE, HERE, OFFICER, READERS, STATIONS, World,
+    amend, at_level, certification_of, correction_of, hold_of, ppwp, release_of, report_of, review_of,
+    station, station_definition, whole,
 };
-
-/// An unused station code in the next village.
-const FREE: &str = "1101012002007";
 
 fn undo_of(code: &str, import: u8) -> Command {
     FormStep::Undo { import: ImportId([import; 8]), reason: "berkas keliru".into() }.on(ppwp(), station(code))
-}
-
-fn amend(amendment: Amendment) -> Command {
-    Command::Amend { amendment, reason: "SK 1".into() }
 }
 
 /// A form that breaks no rule, with `votes` moved from the first option to the second.

@@ -16,7 +16,7 @@ use crate::station::{EventKind, Submission, TallyState};
 use super::fixtures;
 use super::world::{
     ADMIN, AUDITOR, CERTIFIER, HERE, OFFICER, READERS, World, approval_of, certification_of, correction_of,
-    hold_of, ppwp, release_of, report_of, review_of,
+    hold_of, ppwp, release_of, report_of, reported, review_of,
 };
 
 /// The sample form with `votes` for the first option. Its sums add up only if `votes` is 202.
@@ -26,13 +26,6 @@ fn read(votes: u32) -> Form {
 
 fn submission_of(votes: u32) -> Submission {
     super::strategies::confirmed(read(votes))
-}
-
-/// A world in which `HERE` has reported 202 votes for the first option.
-fn reported() -> World {
-    let mut world = World::new();
-    world.accept(OFFICER, report_of(HERE, submission_of(202)));
-    world
 }
 
 fn state(world: &World) -> TallyState {

@@ -12,7 +12,7 @@ use crate::outcome::{Outcome, Refusal};
 use crate::row::{Row, RowKey};
 use crate::sample::{self, World};
 
-use super::world::{ADMIN, ADMIN_OF_PROVINCE, OFFICER, at_level, ppwp};
+use super::world::{ADMIN, ADMIN_OF_PROVINCE, OFFICER, amend, at_level, ppwp};
 
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 const JPEG: &[u8] = b"\xff\xd8\xff";
@@ -124,7 +124,6 @@ fn uneven_or_malformed_profiles_are_refused() {
 #[test]
 fn organiser_and_profiles_outlast_a_rehearsal() {
     let mut world = at_level(ORGANISER_LEVEL);
-    let amend = |amendment| Command::Amend { amendment, reason: "uji".into() };
     world.accept(ADMIN, amend(Amendment::BeginRehearsal));
     world.accept(ADMIN, Command::DefineOrganiser(named("KPU")));
     world.accept(ADMIN, define(profiles()));

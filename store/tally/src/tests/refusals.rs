@@ -16,7 +16,7 @@ use crate::station::{Submission, Tally, TallyState};
 use super::fixtures;
 use super::world::{
     ADMIN, AUDITOR, CERTIFIER, HERE, OFFICER, STATION_OFFICER, World, correction_of, found, hold_of, item,
-    ppwp, region_definition, release_of, report_of, station, station_definition, whole,
+    ppwp, region_definition, release_of, report_of, reported, station, station_definition, whole,
 };
 
 fn rules(numbers: &[u8]) -> RuleSet {
@@ -147,8 +147,7 @@ fn wrong_revision_is_refused_as_stale() {
 
 #[test]
 fn revision_is_checked_before_the_state_of_the_form() {
-    let mut world = World::new();
-    world.accept(OFFICER, report_of(HERE, whole()));
+    let mut world = reported();
     let state = |state| Refusal::InvalidState { state, current_revision: 1 };
     assert_eq!(world.refusal(CERTIFIER, release_of(HERE, 1)), state(TallyState::Reported));
     world.accept(CERTIFIER, hold_of(HERE, 1));
@@ -158,8 +157,7 @@ fn revision_is_checked_before_the_state_of_the_form() {
 
 #[test]
 fn certified_form_rejects_correction() {
-    let mut world = World::new();
-    world.accept(OFFICER, report_of(HERE, whole()));
+    let mut world = reported();
     // Write the certified row directly. This bypasses the sums, which do not count the form as certified.
     let certified = Tally { state: TallyState::Certified, ..world.tally(HERE).clone() };
     world.model.put(RowKey::Tally(ppwp(), station(HERE)), Row::Tally(certified));
@@ -286,8 +284,7 @@ fn contest_can_require_a_photo_to_confirm_a_flagged_form() {
 
 #[test]
 fn hold_rejects_blank_or_overlong_reason() {
-    let mut world = World::new();
-    world.accept(OFFICER, report_of(HERE, whole()));
+    let mut world = reported();
     let hold = |reason: &str| FormStep::Hold { revision: 1, reason: reason.into() }.on(ppwp(), station(HERE));
     let refusal = world.refusal(CERTIFIER, hold(" "));
     assert!(matches!(refusal, Refusal::ConfirmationRequired { reason_missing: true, .. }));

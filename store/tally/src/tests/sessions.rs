@@ -1,10 +1,11 @@
 //! Sessions: opened after a password check, and ended by expiry, sign-out, a password reset or deactivation.
 
 use crate::account::Role;
-use crate::command::{AccountDefinition, Command, LOG_TIME_STEP_MS_MAX, NewCredential, Proof};
+use crate::command::{AccountDefinition, Command, LOG_TIME_STEP_MS_MAX, NewCredential};
 use crate::ids::{AccountId, LogTime, SessionId};
 use crate::outcome::{Outcome, Refusal};
 use crate::principal::Principal;
+use crate::sample::session_with;
 
 use super::world::{
     ADMIN, FOUNDED_AT, HERE, OFFICER, World, account_definition, item, open_session, refused, report_of,
@@ -56,15 +57,7 @@ fn password_reset_ends_only_earlier_sessions() {
     assert_eq!(world.refusal(OFFICER, report_of(HERE, whole())), Refusal::Unauthenticated);
     // Turn the clock back, so that the new session opens in the same millisecond as the password change.
     world.now -= 1;
-    let open = Command::OpenSession {
-        session: SessionId([21; 16]),
-        account: AccountId(2),
-        proof: Proof::Password("$argon2id$baru".into()),
-        second_factor_step: None,
-        lifetime_ms: 1_000,
-        idle_ms: 1_000,
-        address: None,
-    };
+    let open = session_with(21, 2, "$argon2id$baru".into(), 1_000);
     world.accept(Principal::System, open);
     assert_eq!(world.model.ledger().log_time, LogTime(world.now));
     let principal = Principal::Session { account: AccountId(2), session: SessionId([21; 16]) };

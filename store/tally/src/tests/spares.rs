@@ -48,8 +48,7 @@ fn contest_from_an_earlier_level_keeps_its_spares_until_its_kind_changes() {
     world.accept(ADMIN, Command::DefineContest(of_kind("pkwkk")));
     world.accept(crate::principal::Principal::Operator, Command::RaiseLevel { level: SPARES_LEVEL });
     world.accept(ADMIN, Command::DefineContest(of_kind("pkwkk")));
-    let correct =
-        |contest| Command::Amend { amendment: Amendment::CorrectContest(contest), reason: "SK".into() };
+    let correct = |contest| sample::amend(Amendment::CorrectContest(contest));
     world.accept(ADMIN, correct(Contest { name: "Wali Kota".into(), ..of_kind("pkwkk") }));
     assert_eq!(total_max(&world), 419);
     world.accept(ADMIN, correct(of_kind("pkwkp")));

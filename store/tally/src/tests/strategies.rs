@@ -64,22 +64,7 @@ pub(super) fn form() -> impl Strategy<Value = Form> {
     let off = prop_oneof![3 => Just(0_u32), 1 => 0_u32..70];
     let sound = (votes, 0_u32..9, 0_u32..30, off).prop_map(|(votes, invalid, absent, off)| {
         let valid: u32 = votes.iter().sum::<u32>() + off;
-        let total = valid + invalid;
-        let half = |total: u32| People { male: total / 2, female: total - total / 2, total };
-        let dpt = half(total);
-        let none = People::default();
-        Form {
-            registered: Some(half(total + absent)),
-            turnout: Some(Turnout { dpt, dptb: none, dpk: none, total: dpt }),
-            registered_total: None,
-            turnout_total: None,
-            ballots: Some(Ballots { received: total + absent, used: total, returned: 0, unused: absent }),
-            disabled: Some(none),
-            votes: votes.into(),
-            valid: Some(valid),
-            invalid: Some(invalid),
-            total: Some(total),
-        }
+        Form { votes: votes.into(), ..crate::sample::form(&[valid], invalid, absent) }
     });
     prop_oneof![4 => sound, 1 => form_of((0_u32..320).boxed(), vec(0_u32..320, 3))]
 }

@@ -14,9 +14,10 @@ use crate::query::{RowVisitor, StateQueries};
 use crate::row::{Change, Row, RowKey};
 use crate::work::{BUDGET_LEVEL, ENTRY_WORK_MAX, ITEM_WORK_MAX, ROW_WORK};
 
-use super::world::{ADMIN, FIRST, World, at_level, item, ppwp, refused, report_of, request, station, whole};
+use super::world::{
+    ADMIN, FIRST, FREE, World, at_level, item, ppwp, refused, report_of, request, station, whole,
+};
 
-const FREE: &str = "1101012002007";
 /// The least work of one event that [`amend`] writes.
 const EVENT_WORK: u64 = ROW_WORK + 2_000;
 

@@ -3,7 +3,6 @@
 use crate::command::{Command, FormStep, Item, RequestIdentity};
 use crate::complaint::{ComplaintKind, ComplaintVerdict, NewComplaint};
 use crate::form::Form;
-use crate::ids::{Fingerprint, RequestKey};
 use crate::outcome::{Answer, Outcome, Refusal};
 use crate::principal::Principal;
 use crate::region::Level;
@@ -14,8 +13,8 @@ use crate::station::{Event, Submission, Tally};
 use super::fixtures;
 
 pub(super) use crate::sample::{
-    ADMIN, FOUNDED_AT, STATIONS, World, account_definition, found, item, open_session, ppwp, region,
-    region_definition, station, station_definition,
+    ADMIN, FOUNDED_AT, STATIONS, World, account_definition, amend, found, item, open_session, ppwp, region,
+    region_definition, request, station, station_definition,
 };
 
 pub(super) const OFFICER: Principal = signed_in(2);
@@ -28,6 +27,8 @@ pub(super) const READERS: [Principal; 3] = [signed_in(7), signed_in(8), signed_i
 pub(super) const FIRST: &str = STATIONS[0];
 /// The station that most tests use.
 pub(super) const HERE: &str = STATIONS[1];
+/// An unused station code in the next village.
+pub(super) const FREE: &str = "1101012002007";
 
 /// A `World` with the sample country, raised to feature level `newest`.
 pub(super) fn at_level(newest: u32) -> World {
@@ -38,8 +39,11 @@ pub(super) fn at_level(newest: u32) -> World {
     world
 }
 
-pub(super) fn request(key: u8, fingerprint: u8) -> RequestIdentity {
-    RequestIdentity { key: RequestKey([key; 16]), fingerprint: Fingerprint([fingerprint; 16]) }
+/// A `World` in which [`HERE`] has reported a form that breaks no rule.
+pub(super) fn reported() -> World {
+    let mut world = World::new();
+    world.accept(OFFICER, report_of(HERE, whole()));
+    world
 }
 
 pub(super) fn report_of(code: &str, submission: Submission) -> Command {

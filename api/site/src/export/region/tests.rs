@@ -169,11 +169,8 @@ fn pdf_has_every_option_of_a_long_ballot() {
     const PARTIES: u32 = 9;
     const CANDIDATES: u32 = 3;
     let option = |id: String, name: String, order, party: &String| ContestOption {
-        id,
-        name,
-        order,
-        color: None,
         party: Some(party.clone()),
+        ..sample::option(&id, &name, order)
     };
     // As in real master data, each party has one option for itself, followed by its candidates. Candidate numbers start
     // at 1 in each party.
