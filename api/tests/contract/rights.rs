@@ -35,8 +35,21 @@ const fn read(path: &'static str) -> RightsCase {
     RightsCase { method: "GET", path, headers: &[], body: None, scoped: false }
 }
 
-fn write(method: &'static str, path: &'static str, body: Value, scoped: bool) -> RightsCase {
-    RightsCase { method, path, headers: &[], body: Some(body), scoped }
+fn write(method: &'static str, path: &'static str, body: Value) -> RightsCase {
+    RightsCase { method, body: Some(body), ..read(path) }
+}
+
+fn post(path: &'static str, body: Value) -> RightsCase {
+    write("POST", path, body)
+}
+
+fn scoped(case: RightsCase) -> RightsCase {
+    RightsCase { scoped: true, ..case }
+}
+
+/// A workflow step on the first revision of a form.
+fn step(path: &'static str, body: Value) -> RightsCase {
+    RightsCase { headers: &[("if-match", "\"1\"")], ..scoped(post(path, body)) }
 }
 
 fn reads() -> Vec<RightsCase> {
@@ -69,10 +82,7 @@ fn reads() -> Vec<RightsCase> {
         read("/api/v1/accounts/sessions"),
         read("/api/v1/audit"),
         read("/api/v1/tallies/ppwp"),
-        RightsCase {
-            scoped: true,
-            ..read("/api/v1/requests/00000000-0000-4000-8000-000000000000?account=ACCOUNT")
-        },
+        scoped(read("/api/v1/requests/00000000-0000-4000-8000-000000000000?account=ACCOUNT")),
         read("/api/v1/attachments/rescan"),
         read("/api/v1/readiness"),
         read("/api/v1/stations/STATION/complaints"),
@@ -85,117 +95,63 @@ fn reads() -> Vec<RightsCase> {
 
 fn writes() -> Vec<RightsCase> {
     let reason = json!({"reason": "uji"});
-    let step =
-        |path| RightsCase { headers: &[("if-match", "\"1\"")], ..write("POST", path, reason.clone(), true) };
     let item = json!({"key": uuid(), "contest": "ppwp", "station": "STATION", "if_revision": 0, "form": form(),
         "confirm": [], "reason": null, "attachments": [], "observed_at": null});
     vec![
         RightsCase {
             headers: &[("if-none-match", "*")],
-            ..write("PUT", "/api/v1/tallies/ppwp/STATION", tally(&form()), true)
+            ..scoped(write("PUT", "/api/v1/tallies/ppwp/STATION", tally(&form())))
         },
-        RightsCase {
-            headers: &[("if-match", "\"1\"")],
-            ..write(
-                "POST",
-                "/api/v1/tallies/ppwp/STATION/photos",
-                json!({"attachments": ["0".repeat(64)]}),
-                true,
-            )
-        },
-        step("/api/v1/tallies/ppwp/STATION/holds"),
-        step("/api/v1/tallies/ppwp/STATION/releases"),
-        step("/api/v1/tallies/ppwp/STATION/certifications"),
-        step("/api/v1/tallies/ppwp/STATION/approvals"),
-        RightsCase {
-            headers: &[("if-match", "\"1\"")],
-            ..write("POST", "/api/v1/tallies/ppwp/STATION/reviews", json!({"form": form()}), true)
-        },
-        write(
-            "POST",
+        step("/api/v1/tallies/ppwp/STATION/photos", json!({"attachments": ["0".repeat(64)]})),
+        step("/api/v1/tallies/ppwp/STATION/holds", reason.clone()),
+        step("/api/v1/tallies/ppwp/STATION/releases", reason.clone()),
+        step("/api/v1/tallies/ppwp/STATION/certifications", reason.clone()),
+        step("/api/v1/tallies/ppwp/STATION/approvals", reason),
+        step("/api/v1/tallies/ppwp/STATION/reviews", json!({"form": form()})),
+        scoped(post(
             "/api/v1/stations/STATION/complaints/ppwp/1/answer",
             json!({"verdict": "declined", "text": "uji"}),
-            true,
-        ),
-        write("POST", "/api/v1/batches", json!({"items": [item]}), true),
-        RightsCase {
-            headers: &[("content-type", "image/jpeg")],
-            ..write("POST", "/api/v1/attachments", json!({}), false)
-        },
+        )),
+        scoped(post("/api/v1/batches", json!({"items": [item]}))),
+        RightsCase { headers: &[("content-type", "image/jpeg")], ..post("/api/v1/attachments", json!({})) },
         read("/api/v1/attachments/0000000000000000000000000000000000000000000000000000000000000000"),
-        write(
-            "POST",
-            "/api/v1/me/password",
-            json!({"current": "salah", "password": "kata sandi baru"}),
-            false,
-        ),
-        write("POST", "/api/v1/me/totp", json!({}), false),
-        write("PUT", "/api/v1/me/totp", json!({"totp": "0"}), false),
-        write("DELETE", "/api/v1/me/totp", json!({"totp": "0"}), false),
-        write(
-            "POST",
-            "/api/v1/accounts",
-            json!({"username": "baru", "role": "officer", "scope": "STATION"}),
-            true,
-        ),
-        write("PATCH", "/api/v1/accounts/ACCOUNT", json!({"active": true}), true),
-        write("POST", "/api/v1/accounts/ACCOUNT/reset", json!({}), true),
-        write("DELETE", "/api/v1/accounts/ACCOUNT/sessions", json!({}), true),
+        post("/api/v1/me/password", json!({"current": "salah", "password": "kata sandi baru"})),
+        post("/api/v1/me/totp", json!({})),
+        write("PUT", "/api/v1/me/totp", json!({"totp": "0"})),
+        write("DELETE", "/api/v1/me/totp", json!({"totp": "0"})),
+        scoped(post("/api/v1/accounts", json!({"username": "baru", "role": "officer", "scope": "STATION"}))),
+        scoped(write("PATCH", "/api/v1/accounts/ACCOUNT", json!({"active": true}))),
+        scoped(post("/api/v1/accounts/ACCOUNT/reset", json!({}))),
+        scoped(write("DELETE", "/api/v1/accounts/ACCOUNT/sessions", json!({}))),
     ]
 }
 
 fn maintenance() -> Vec<RightsCase> {
     vec![
-        write(
-            "POST",
-            "/api/v1/master/regions",
-            json!({"regions": [{"code": "33", "name": "JAWA TENGAH"}]}),
-            false,
-        ),
-        write(
-            "POST",
-            "/api/v1/master/contests",
-            json!({"contests": [super::world::contest("uji", "31")]}),
-            false,
-        ),
-        write(
-            "POST",
+        post("/api/v1/master/regions", json!({"regions": [{"code": "33", "name": "JAWA TENGAH"}]})),
+        post("/api/v1/master/contests", json!({"contests": [super::world::contest("uji", "31")]})),
+        post(
             "/api/v1/master/accounts",
             json!({"accounts": [{"username": "massal", "code_digest": "00".repeat(32), "role": "auditor", "scope": "31"}]}),
-            false,
         ),
-        write(
-            "POST",
-            "/api/v1/master/earlier-results",
-            json!({"contest": "ppwp", "name": "2019", "regions": []}),
-            false,
-        ),
-        write("POST", "/api/v1/master/organiser", json!({"name": "KPU"}), false),
-        write("POST", "/api/v1/master/profiles", json!({"contest": "ppwp", "profiles": []}), false),
-        write(
-            "POST",
-            "/api/v1/master/seats",
-            json!({"election": "pdpr", "threshold_basis_points": 400, "seats": {}}),
-            false,
-        ),
-        write(
-            "POST",
+        post("/api/v1/master/earlier-results", json!({"contest": "ppwp", "name": "2019", "regions": []})),
+        post("/api/v1/master/organiser", json!({"name": "KPU"})),
+        post("/api/v1/master/profiles", json!({"contest": "ppwp", "profiles": []})),
+        post("/api/v1/master/seats", json!({"election": "pdpr", "threshold_basis_points": 400, "seats": {}})),
+        post(
             "/api/v1/master/amendments",
             json!({"reason": "uji", "amendments": [{"action": "end_rehearsal"}]}),
-            false,
         ),
-        write("POST", "/api/v1/imports/0000000000000000/undo", json!({"reason": "uji"}), false),
-        write(
-            "POST",
+        post("/api/v1/imports/0000000000000000/undo", json!({"reason": "uji"})),
+        post(
             "/api/v1/dry-runs",
             json!({"requests": [{"path": "/api/v1/master/regions", "body": {"regions": [{"code": "33", "name": "X"}]}}]}),
-            false,
         ),
-        write("POST", "/api/v1/attachments/rescan", json!({}), false),
-        write("POST", "/api/v1/sms", json!({"parts": ["halo"]}), false),
-        write("PUT", "/api/v1/sms/gateway", json!({}), false),
-        write("POST", "/api/v1/pages/reload", json!({}), false),
-        write("DELETE", "/api/v1/session", json!({}), false),
+        post("/api/v1/attachments/rescan", json!({})),
+        post("/api/v1/sms", json!({"parts": ["halo"]})),
+        write("PUT", "/api/v1/sms/gateway", json!({})),
+        post("/api/v1/pages/reload", json!({})),
+        write("DELETE", "/api/v1/session", json!({})),
     ]
 }
 
