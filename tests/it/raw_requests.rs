@@ -6,7 +6,7 @@
 use std::process::Stdio;
 use std::time::Duration;
 
-use tests::client::{Answer, send};
+use tests::client::{Answer, address, send};
 use tests::cluster::Cluster;
 use tests::program::run;
 use tests::wait;
@@ -33,8 +33,7 @@ struct OfficerEndpoint {
 impl OfficerEndpoint {
     async fn start() -> Self {
         let cluster = Cluster::single().await;
-        let address =
-            cluster.nodes()[0].officer.trim_start_matches("https://").trim_end_matches('/').to_owned();
+        let address = address(&cluster.nodes()[0].officer).to_owned();
         Self { cluster, address }
     }
 
@@ -310,9 +309,9 @@ async fn every_kind_of_response_has_security_headers() {
 #[tokio::test]
 async fn fast_path_validates_and_honours_request_headers() {
     let cluster = Cluster::with_register().await;
-    let address = cluster.nodes()[0].public.trim_start_matches("http://").trim_end_matches('/').to_owned();
+    let address = address(&cluster.nodes()[0].public);
     let ask = async |lines: &str| {
-        let mut stream = tokio::net::TcpStream::connect(&address).await.unwrap();
+        let mut stream = tokio::net::TcpStream::connect(address).await.unwrap();
         stream.write_all(format!("HEAD / HTTP/1.1\r\n{lines}\r\n\r\n").as_bytes()).await.unwrap();
         let mut head = String::new();
         while !head.ends_with("\r\n\r\n") {

@@ -70,6 +70,11 @@ pub fn trusting_from(authority_pem: &[u8], address: IpAddr) -> Client {
     client(authority_pem, Some(address))
 }
 
+/// Host and port of a base URL.
+pub fn address(url: &str) -> &str {
+    url.rsplit('/').find(|part| !part.is_empty()).expect("a URL names a host")
+}
+
 fn client(authority_pem: &[u8], address: Option<IpAddr>) -> Client {
     kit::tls::trusting(authority_pem)
         .expect("the authority's file holds certificates")
@@ -85,6 +90,11 @@ pub async fn send(request: RequestBuilder) -> Result<Answer, String> {
     let (status, headers) = (response.status().as_u16(), response.headers().clone());
     let text = response.text().await.map_err(|error| format!("{error:?}"))?;
     Ok(Answer { status, headers, text })
+}
+
+/// Polls `url` until it answers with 200, and returns that answer.
+pub async fn get_until_ok(http: &Client, url: &str) -> Answer {
+    wait::until(url, async || send(http.get(url)).await.ok().filter(|answer| answer.status == 200)).await
 }
 
 /// Sends a write, and repeats it with the same idempotency key while the node answers `overloaded`, as the API requires

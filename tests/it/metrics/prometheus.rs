@@ -1,26 +1,19 @@
 //! A real Prometheus with the shipped configuration scrapes real nodes.
 
-use std::path::Path;
-
 use kit::country;
+use kit::process::{Process, tethered};
 use serde_json::Value;
-use tests::client::send;
+use tests::client::{address, send};
 use tests::cluster::Cluster;
-use tests::program::{path_of, rakit, require, write_file};
+use tests::program::{rakit, require, write_file};
 use tests::wait;
-use tokio::process::{Child, Command};
 
 use super::{PROMETHEUS, PROMTOOL, promtool, text};
 
 /// A running Prometheus, ended with the test.
 struct Prometheus {
     base: String,
-    _process: Child,
-}
-
-/// Host and port of a base URL.
-fn address(url: &str) -> &str {
-    url.trim_start_matches("http://").trim_end_matches('/')
+    _process: Process,
 }
 
 /// Replaces every occurrence of the string `shipped` in `text` with the string `own`. Panics if there is none.
@@ -51,21 +44,11 @@ impl Prometheus {
         write_file(&at.join("rules.yml"), &text("docs/operating/prometheus/rules.yml"));
         promtool(&at, &["check", "config", "prometheus.yml"]).await.expect_code(0);
         let address = format!("127.0.0.1:{}", kit::ports::free(1).unwrap());
-        let process = Self::spawn(&at, &address);
+        let mut command = tethered(PROMETHEUS, None);
+        command.args(["--config.file=prometheus.yml", "--storage.tsdb.path=data", "--log.level=warn"]);
+        command.arg(format!("--web.listen-address={address}")).current_dir(&at);
+        let process = Process::spawn(&mut command, &at.join("prometheus.log")).unwrap();
         Self { base: format!("http://{address}"), _process: process }
-    }
-
-    fn spawn(at: &Path, address: &str) -> Child {
-        let log = std::fs::File::create(at.join("prometheus.log")).unwrap();
-        Command::new(PROMETHEUS)
-            .args(["--config.file=prometheus.yml", "--storage.tsdb.path=data", "--log.level=warn"])
-            .arg(format!("--web.listen-address={address}"))
-            .current_dir(at)
-            .stdout(log.try_clone().unwrap())
-            .stderr(log)
-            .kill_on_drop(true)
-            .spawn()
-            .unwrap()
     }
 
     /// GETs a path. Returns `None` while Prometheus does not answer.
@@ -146,12 +129,10 @@ async fn prometheus_scrapes_remotely_with_the_configured_certificate() {
     cluster.kill(0).await;
     // Bind the ops listener to all interfaces. It then requires client certificates, unlike on loopback.
     let (public, target) = (&cluster.nodes()[0].public, address(&cluster.nodes()[0].ops).to_owned());
-    let log = std::fs::File::create(cluster.folder().join("elsewhere.log")).unwrap();
-    let mut command = Command::new(path_of("rakit"));
-    command.args(&cluster.nodes()[0].command()[1..]).stdout(log.try_clone().unwrap()).stderr(log);
-    command.env("RAKIT_LISTENERS_OPS_ADDRESS", target.replace("127.0.0.1", "0.0.0.0"));
-    command.env("RAKIT_LISTENERS_OPS_URL", format!("https://{target}"));
-    let _node = command.kill_on_drop(true).spawn().unwrap();
+    let mut node = cluster.nodes()[0].clone();
+    node.environment.push(("RAKIT_LISTENERS_OPS_ADDRESS".to_owned(), target.replace("127.0.0.1", "0.0.0.0")));
+    node.environment.push(("RAKIT_LISTENERS_OPS_URL".to_owned(), format!("https://{target}")));
+    let _node = node.start().unwrap();
     // Let the node bind its ports before Prometheus picks a free one.
     wait::until("the node to serve", async || send(cluster.http().get(public)).await.ok()).await;
     // The other two targets are closed ports and show as down.

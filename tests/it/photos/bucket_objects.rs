@@ -6,7 +6,7 @@ use std::fs;
 use kit::seaweed::Seaweed;
 use serde_json::{Value, json};
 use tests::client::send;
-use tests::program::{command, write_file};
+use tests::program::write_file;
 use tests::wait;
 use tokio::net::TcpListener;
 use tokio::time::timeout;
@@ -141,9 +141,7 @@ async fn move_to_nodes_copies_the_other_photos_and_waits_for_an_unreadable_one()
     let unnamed = world.upload_photo(10).await;
     for (status, name) in [(404, name(&photos[1])), (500, name(&photos[0])), (500, name(&unnamed))] {
         store.fail(status, name);
-        let mut moving = command();
-        moving.args(["attachments", "move", "--to", "nodes", "--cluster"]).arg(world.cluster.file_path());
-        let running = moving.kill_on_drop(true).spawn().unwrap();
+        let running = world.start_move("nodes");
         store.expect_failed_pass(name).await;
         assert_eq!(world.stored(0).len(), 10);
         drop(running);

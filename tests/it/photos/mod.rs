@@ -32,7 +32,7 @@ use tests::files::text;
 use tests::pictures::{pdf, photo, sha256};
 use tests::program::{command, run};
 use tests::wait;
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 
 /// Timeout of a virus scan. It is short because some tests wait until it expires.
 const SCAN_MS: u64 = 5_000;
@@ -121,6 +121,13 @@ impl World {
 
     async fn attachments(&self, words: &[&str]) -> CommandOutput {
         self.cluster.rakit(&[&["attachments"], words].concat()).await
+    }
+
+    /// Starts `rakit attachments move`. The command is killed on drop.
+    fn start_move(&self, to: &str) -> Child {
+        let mut moving = command();
+        moving.args(["attachments", "move", "--to", to, "--cluster"]).arg(self.cluster.file_path());
+        moving.kill_on_drop(true).spawn().unwrap()
     }
 
     /// Fetches a node's status report, which says where photos are stored.

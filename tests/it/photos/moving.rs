@@ -17,9 +17,7 @@ async fn interrupt_move(world: &World, to: &str) -> usize {
     let victim = if world.cluster.leader().await == 2 { 1 } else { 2 };
     let moved = async || world.storage(victim).await?["moved"].as_u64();
     let before = moved().await.unwrap();
-    let mut moving = command();
-    moving.args(["attachments", "move", "--to", to, "--cluster"]).arg(world.cluster.file_path());
-    let running = moving.kill_on_drop(true).spawn().unwrap();
+    let running = world.start_move(to);
     wait::until("the first moved photo", async || moved().await.filter(|moved| *moved > before)).await;
     assert_eq!(world.storage(victim).await.unwrap()["done"], false);
     drop(running);
@@ -94,9 +92,7 @@ async fn photo_migration_to_nodes_waits_for_the_repair_of_a_damaged_photo() {
     let damaged = key("photos", name(&photos[0]));
     let intact = store.get(&damaged).await.unwrap();
     assert!(store.put(&damaged, "image/jpeg", b"rusak".to_vec()).await);
-    let mut moving = command();
-    moving.args(["attachments", "move", "--to", "nodes", "--cluster"]).arg(world.cluster.file_path());
-    let running = moving.kill_on_drop(true).spawn().unwrap();
+    let running = world.start_move("nodes");
     let log = || fs::read_to_string(&world.cluster.nodes()[0].log).unwrap();
     wait::until_true("a failed pass", async || log().contains("attachments cannot be moved now")).await;
     let status = world.storage(0).await.unwrap();

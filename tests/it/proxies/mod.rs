@@ -20,7 +20,7 @@ use kit::country::CONTEST;
 use reqwest::Client;
 use rustix::process::Signal;
 use tempfile::TempDir;
-use tests::client::{Answer, send};
+use tests::client::{Answer, address, get_until_ok, send};
 use tests::cluster::Cluster;
 use tests::files::project;
 use tests::program::{require, write_file};
@@ -47,23 +47,9 @@ pub(crate) async fn nodes() -> Cluster {
     let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned()));
     let cluster = Cluster::with_country(3, settings.to_vec()).await;
     for node in cluster.nodes() {
-        wait::until_ok(cluster.http(), &format!("{}{}", node.public, page())).await;
+        get_until_ok(cluster.http(), &format!("{}{}", node.public, page())).await;
     }
     cluster
-}
-
-/// Host and port of a URL.
-fn address(url: &str) -> String {
-    url.rsplit('/').find(|part| !part.is_empty()).expect("a URL names a host").to_owned()
-}
-
-/// Returns two lists: the nodes' public addresses and their officer addresses.
-fn addresses(cluster: &Cluster) -> [Vec<String>; 2] {
-    let nodes = cluster.nodes();
-    [
-        nodes.iter().map(|node| address(&node.public)).collect(),
-        nodes.iter().map(|node| address(&node.officer)).collect(),
-    ]
 }
 
 /// Pairs each node address in the shipped proxy configurations with the matching address in this test cluster.
@@ -72,7 +58,9 @@ pub(crate) fn addresses_in_place(cluster: &Cluster) -> Vec<(&'static str, String
         ["127.0.0.1:8080", "127.0.0.1:8090", "127.0.0.1:8100"],
         ["127.0.0.1:8081", "127.0.0.1:8091", "127.0.0.1:8101"],
     ];
-    SHIPPED.into_iter().flatten().zip(addresses(cluster).into_iter().flatten()).collect()
+    let public = cluster.nodes().iter().map(|node| &node.public);
+    let own = public.chain(cluster.nodes().iter().map(|node| &node.officer));
+    SHIPPED.into_iter().flatten().zip(own.map(|url| address(url).to_owned())).collect()
 }
 
 /// Returns a text replacement for an IPv6 listener in a shipped file. It binds the listener to loopback, or comments

@@ -4,15 +4,14 @@
 
 use tests::cluster::Cluster;
 
-use super::{Proxy, ProxySetup, addresses, nodes, promises};
+use super::{Proxy, ProxySetup, nodes, promises};
 
 const PROGRAM: &str = "/usr/sbin/varnishd";
 
 async fn start(cluster: &Cluster) -> Proxy {
     let place = ProxySetup::new();
-    let [public, _] = addresses(cluster);
     // Only the ports need replacing, since all nodes are on this machine.
-    let port = |node: usize| format!("\"{}\"", public[node].rsplit(':').next().expect("a port"));
+    let port = |node: usize| format!("\"{}\"", cluster.nodes()[node].public.rsplit(':').next().unwrap());
     let settings =
         place.file("varnish.vcl", &[("\"8080\"", port(0)), ("\"8090\"", port(1)), ("\"8100\"", port(2))]);
     let (settings, own) = (settings.display().to_string(), place.path("varnish"));

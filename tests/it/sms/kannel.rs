@@ -2,17 +2,16 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Stdio;
 use std::time::Duration;
 
 use kit::country::stations;
+use kit::process::{Process, tethered};
 use rustix::process::Signal;
 use tests::program::write_file;
 use tests::sms::{self, Gateway, NUMBER, TOKEN};
 use tests::{client, wait};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
-use tokio::process::{Child, Command};
 
 use super::gateway::{OFFICER, revision, typed};
 
@@ -20,7 +19,7 @@ const SHIPPED: &str = include_str!("../../../docs/deploy/kannel.conf");
 
 /// Kannel's two daemons, and the connection between Kannel and the fake SMS centre. All stop when the test ends.
 struct Kannel {
-    _daemons: [Child; 2],
+    _daemons: [Process; 2],
     centre: BufReader<TcpStream>,
     send_url: String,
     listen: String,
@@ -50,9 +49,8 @@ impl Kannel {
         .fold(text, |text, (shipped, here)| text.replace(shipped, here));
         write_file(&folder.join("kannel.conf"), &text);
         let spawn = |program: &str| {
-            let mut command = Command::new("setpriv");
-            command.args(["--pdeathsig", "KILL", "--", program]).arg(folder.join("kannel.conf"));
-            command.stdout(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true).spawn().unwrap()
+            let log = folder.join("kannel-output.log");
+            Process::spawn(tethered(program, None).arg(folder.join("kannel.conf")), &log).unwrap()
         };
         let connect = async |port: &str| {
             wait::until("Kannel's port", async || TcpStream::connect(format!("127.0.0.1:{port}")).await.ok())

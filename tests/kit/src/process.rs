@@ -15,7 +15,7 @@ use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 pub struct Process(Child);
 
 /// A command for [`Process::spawn`] that runs `program`, optionally in a network namespace.
-pub(crate) fn tethered(program: impl AsRef<OsStr>, namespace: Option<&str>) -> Command {
+pub fn tethered(program: impl AsRef<OsStr>, namespace: Option<&str>) -> Command {
     let mut command = Command::new(if namespace.is_some() { "ip" } else { "setpriv" });
     command.args(namespace.iter().flat_map(|namespace| ["netns", "exec", namespace, "setpriv"]));
     command.args(["--pdeathsig", "KILL", "--"]).arg(program);
@@ -23,7 +23,8 @@ pub(crate) fn tethered(program: impl AsRef<OsStr>, namespace: Option<&str>) -> C
 }
 
 impl Process {
-    pub(crate) fn spawn(command: &mut Command, log: &Path) -> io::Result<Self> {
+    /// Starts a command, and appends its output to `log`.
+    pub fn spawn(command: &mut Command, log: &Path) -> io::Result<Self> {
         let log = File::options().create(true).append(true).open(log)?;
         let child = command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).spawn();
         child.map(Self).map_err(|error| io::Error::other(format!("{command:?}: {error}")))
