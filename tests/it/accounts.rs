@@ -91,8 +91,7 @@ async fn session_from_an_activation_code_is_valid_on_every_node() {
 
 #[tokio::test]
 async fn form_workflow_can_use_a_different_node_for_each_step() {
-    let cluster = Cluster::with_register().await;
-    let admin = cluster.admin(0).await;
+    let (cluster, admin) = Cluster::with_admin().await;
     let station = &stations()[0];
     let accounts = json!({"accounts": [
         {"username": "petugas-uji", "password": "kata sandi petugas", "role": "officer", "scope": station},

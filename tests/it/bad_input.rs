@@ -34,8 +34,7 @@ fn malformed_bodies() -> [(&'static str, Value); 9] {
 
 #[tokio::test]
 async fn malformed_writes_are_refused_and_store_nothing() {
-    let cluster = Cluster::with_register().await;
-    let officer = cluster.admin(0).await;
+    let (_cluster, officer) = Cluster::with_admin().await;
     for (what, body) in malformed_bodies() {
         let answer = officer.put(STATION, 0, &body).await;
         assert_eq!(answer.status, 400, "{what}: {answer:?}");

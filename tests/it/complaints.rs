@@ -10,8 +10,7 @@ use uuid::Uuid;
 
 #[tokio::test]
 async fn answered_complaint_is_stored_once_and_shown_on_every_node() {
-    let cluster = Cluster::with_register().await;
-    let officer = cluster.admin(0).await;
+    let (cluster, officer) = Cluster::with_admin().await;
     let station = &stations()[0];
     let index = officer.report(station, [91, 60, 40], 5).await;
     // The complaint refers to a form, so the receiving node must have applied that form.

@@ -72,8 +72,7 @@ async fn write_share(officers: &[Officer], writer: usize, acknowledged: &AtomicU
 #[tokio::test]
 #[ignore = "needs the whole machine"]
 async fn killed_leader_loses_no_acknowledged_write() {
-    let mut cluster = Cluster::with_register().await;
-    let admin = cluster.admin(0).await;
+    let (mut cluster, admin) = Cluster::with_admin().await;
     let officers: Vec<Officer> = cluster.nodes().iter().map(|node| admin.at(&node.officer)).collect();
     let acknowledged = AtomicU64::new(0);
     let leader = cluster.leader().await;

@@ -5,6 +5,7 @@ use std::path::Path;
 use kit::command::CommandOutput;
 use kit::country::{CONTEST, stations};
 use kit::node::Node;
+use tests::client::get_until_ok;
 use tests::cluster::Cluster;
 use tests::program::run;
 use tests::wait;
@@ -25,8 +26,7 @@ async fn role(cluster: &Cluster, id: u64) -> Option<String> {
 
 #[tokio::test]
 async fn node_can_join_become_a_voter_rejoin_and_leave() {
-    let cluster = Cluster::with_register().await;
-    let officer = cluster.admin(0).await;
+    let (cluster, officer) = Cluster::with_admin().await;
     let invitation = cluster.folder().join("invitation.json");
     let host = cluster.invite(&invitation, &[]).await;
     let guest = cluster.guest("guest", false);
@@ -43,7 +43,7 @@ async fn node_can_join_become_a_voter_rejoin_and_leave() {
     wait::until("node 4 as a voter", async || role(&cluster, 4).await.filter(|role| role == "voter")).await;
     officer.report(&stations()[0], [30, 20, 10], 1).await;
     let url = format!("{}/api/v1/results/{CONTEST}/0?consistency=linearizable", guest.public);
-    let read = wait::until_ok(cluster.http(), &url).await;
+    let read = get_until_ok(cluster.http(), &url).await;
     assert_eq!(read.json()["totals"]["votes"]["100025"], 30);
 
     // `join --again` is refused while the node's process is still running.

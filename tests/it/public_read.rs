@@ -2,14 +2,13 @@
 
 use kit::country::{CONTEST, stations};
 use reqwest::Method;
-use tests::client::send;
+use tests::client::{get_until_ok, send};
 use tests::cluster::Cluster;
 use tests::wait;
 
 #[tokio::test]
 async fn every_node_serves_results_and_pages() {
-    let cluster = Cluster::with_register().await;
-    let officer = cluster.admin(0).await;
+    let (cluster, officer) = Cluster::with_admin().await;
     let index = officer.report(&stations()[0], [90, 50, 30], 4).await;
 
     for path in
@@ -48,7 +47,7 @@ async fn responses_report_their_age_and_are_cacheable() {
     let mut tags = Vec::new();
     for node in 0..3 {
         let url = format!("{}{path}", cluster.nodes()[node].public);
-        let answer = wait::until_ok(cluster.http(), &url).await;
+        let answer = get_until_ok(cluster.http(), &url).await;
         for header in ["rakit-node", "rakit-index", "rakit-leader-age-ms", "request-id", "etag"] {
             assert!(!answer.header(header).is_empty(), "{header} is missing: {answer:?}");
         }

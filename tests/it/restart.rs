@@ -12,8 +12,7 @@ use uuid::Uuid;
 
 #[tokio::test]
 async fn data_and_idempotency_keys_survive_killing_all_nodes() {
-    let mut cluster = Cluster::with_register().await;
-    let officer = cluster.admin(0).await;
+    let (mut cluster, officer) = Cluster::with_admin().await;
     let mut keys = Vec::new();
     let mut index = 0;
     for station in stations().iter().take(20) {

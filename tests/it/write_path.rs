@@ -23,8 +23,7 @@ fn rules(answer: &Answer) -> Vec<String> {
 
 #[tokio::test]
 async fn form_is_stored_once_and_a_correction_adds_a_revision() {
-    let cluster = Cluster::with_register().await;
-    let officer = cluster.admin(0).await;
+    let (cluster, officer) = Cluster::with_admin().await;
     let station = &stations()[0];
     let first = form::body(&form::of_votes([100, 60, 40], 5));
 
@@ -114,8 +113,7 @@ async fn inconsistent_form_needs_confirmation_or_is_held() {
 
 #[tokio::test]
 async fn officer_cannot_write_outside_the_assigned_region() {
-    let cluster = Cluster::with_register().await;
-    let admin = cluster.admin(0).await;
+    let (cluster, admin) = Cluster::with_admin().await;
     let table = "username,password,role,scope\npetugas-31,kata-sandi-petugas-31,officer,31\n";
     cluster.rakit(&["import", "accounts", &cluster.write("accounts.csv", table)]).await.expect_code(0);
 

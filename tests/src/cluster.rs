@@ -49,6 +49,13 @@ impl Cluster {
         Self::empty().await.registered().await
     }
 
+    /// [`Cluster::with_register`], and the admin, signed in at the first node.
+    pub async fn with_admin() -> (Self, Officer) {
+        let cluster = Self::with_register().await;
+        let admin = cluster.admin(0).await;
+        (cluster, admin)
+    }
+
     /// Three empty nodes that start at a feature level.
     pub async fn empty_at(level: u32) -> Self {
         Self::create(&std::env::temp_dir(), 3, Vec::new(), Some(level)).await
@@ -349,7 +356,7 @@ impl Cluster {
 
     /// Waits until the given health check of a node passes.
     pub async fn healthy(&self, node: usize, check: &str) {
-        wait::until_ok(&self.http, &format!("{}{check}", self.nodes[node].ops)).await;
+        client::get_until_ok(&self.http, &format!("{}{check}", self.nodes[node].ops)).await;
     }
 
     /// Waits until every node has applied `index`, then returns each node's answer for `path`.
@@ -358,7 +365,7 @@ impl Cluster {
         for node in 0..self.nodes().len() {
             let joint = if path.contains('?') { '&' } else { '?' };
             let url = format!("{}{path}{joint}min_index={index}", self.nodes[node].public);
-            answers.push(wait::until_ok(&self.http, &url).await.json());
+            answers.push(client::get_until_ok(&self.http, &url).await.json());
         }
         answers
     }
@@ -408,7 +415,7 @@ pub async fn serve(nodes: &[Node]) -> Vec<Process> {
 
 /// Waits until a node that belongs to no `Cluster` is ready.
 pub async fn ready(node: &Node) {
-    wait::until_ok(&client::trusting(&[]), &format!("{}/readyz", node.ops)).await;
+    client::get_until_ok(&client::trusting(&[]), &format!("{}/readyz", node.ops)).await;
 }
 
 /// Prints the tail of every log file below `folder`, except those in database directories.

@@ -253,8 +253,7 @@ async fn lost_attachments_do_not_block_membership_changes() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn failed_attachment_flush_stops_node() {
-    let world = World::of(1).await;
-    let node = world.node(1);
+    let (world, node) = World::with_leader(1).await;
     define_election(&node).await;
     world.disk(1).fail_next_file_sync("blobs/");
     assert!(store(&node, &content(1, 1_000), TIMEOUT).await.is_err());
@@ -264,8 +263,7 @@ async fn failed_attachment_flush_stops_node() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unreferenced_attachment_is_removed_after_48_hours() {
-    let world = World::of(1).await;
-    let node = world.node(1);
+    let (_world, node) = World::with_leader(1).await;
     define_election(&node).await;
     let files = node.machine().attachment_files().clone();
     let now = node.view().ledger().unwrap().log_time.0;

@@ -124,8 +124,7 @@ async fn drained_node_leads_when_no_other_can() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_refuses_unsupported_feature_level() {
-    let world = World::of(3).await;
-    let node = world.node(world.leader().await);
+    let (world, node) = World::with_leader(3).await;
     assert_refused(node.raise_level(LEVEL_NEWEST + 1).await, "upgrade");
     node.snapshot().await.unwrap();
     let mut manifest = node.machine().current_snapshot().unwrap().manifest().clone();
@@ -142,8 +141,7 @@ async fn node_refuses_unsupported_feature_level() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn learner_with_outdated_release_is_never_promoted() {
-    let mut world = World::of(3).await;
-    let leader = world.node(world.leader().await);
+    let (mut world, leader) = World::with_leader(3).await;
     let before = leader.view().ledger().unwrap().level;
     until("the others have reported their levels", || {
         (1..=3).map(NodeId).filter(|id| leader.features().greetings.reports().contains_key(id)).count() >= 2
@@ -168,8 +166,7 @@ async fn learner_with_outdated_release_is_never_promoted() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn promoting_existing_voter_succeeds_even_if_voter_is_offline() {
-    let world = World::of(3).await;
-    let leader = world.node(world.leader().await);
+    let (world, leader) = World::with_leader(3).await;
     let gone = world.follower().await;
     world.kill(gone).await;
     leader.promote(NodeId(gone)).await.unwrap();

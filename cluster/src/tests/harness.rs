@@ -201,6 +201,13 @@ impl World<MemoryDisk> {
         Self::on((1..=count).map(|id| (id, MemoryDisk::new())).collect()).await
     }
 
+    /// [`Self::of`], and its leader.
+    pub(super) async fn with_leader(count: u64) -> (Self, Cluster<MemoryEngine>) {
+        let world = Self::of(count).await;
+        let leader = world.node(world.leader().await);
+        (world, leader)
+    }
+
     pub(super) async fn start_empty(&mut self, settings: Settings) -> Cluster<MemoryEngine> {
         self.add_disk(settings.node.0, MemoryDisk::new());
         self.start(settings).await

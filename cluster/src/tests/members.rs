@@ -57,8 +57,7 @@ async fn graceful_shutdown_transfers_leadership() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn graceful_shutdown_flushes_large_unflushed_state() {
-    let world = World::of(3).await;
-    let node = world.node(world.leader().await);
+    let (world, node) = World::with_leader(3).await;
     while node.machine().bytes_since_flush() <= REPLAYED_BYTES_MAX {
         let items = (0..200).map(|_| world.item()).collect();
         let answers = node.propose(Principal::System, items).await;
@@ -114,8 +113,7 @@ async fn membership_change_without_live_majority_is_refused() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn edge_node_serves_reads_but_cannot_vote_or_write() {
-    let mut world = World::of(3).await;
-    let leader = world.node(world.leader().await);
+    let (mut world, leader) = World::with_leader(3).await;
     let (id, edge) = world.add_learner(&leader, |id| Settings { edge: true, ..settings(id) }).await;
     let given = number(&write(&leader, world.item()).await);
     until("it follows", || edge.view().ledger().unwrap().next_node.0 > given).await;
@@ -197,8 +195,7 @@ async fn leadership_transfer_picks_responsive_voter() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn change_planned_on_outdated_membership_is_refused() {
-    let mut world = World::of(3).await;
-    let leader = world.node(world.leader().await);
+    let (mut world, leader) = World::with_leader(3).await;
     let old = world.follower().await;
     let id = leader.allocate_node().await.unwrap().0;
     world.start_empty(settings(id)).await;
@@ -221,8 +218,7 @@ async fn change_planned_on_outdated_membership_is_refused() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn membership_change_waits_for_commit_in_current_term() {
-    let world = World::of(3).await;
-    let leader = world.node(world.leader().await);
+    let (world, leader) = World::with_leader(3).await;
     let next = world.node(world.follower().await);
     let earlier = leader.features().membership.basis().await.unwrap();
     // Block appends but not votes, so that the next leader is elected but cannot commit its first entry.
@@ -248,8 +244,7 @@ async fn membership_change_waits_for_commit_in_current_term() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leader_is_reelected_after_transfer_to_dead_successor() {
-    let world = World::of(3).await;
-    let leader = world.node(world.leader().await);
+    let (world, leader) = World::with_leader(3).await;
     let others: Vec<_> = world.all().into_iter().filter(|node| !node.is_leader()).collect();
     // Prevent the followers from starting an election.
     for node in &others {
@@ -268,8 +263,7 @@ async fn leader_is_reelected_after_transfer_to_dead_successor() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ineligible_leader_steps_down_after_transfer_to_dead_successor() {
-    let world = World::of(3).await;
-    let leader = world.node(world.leader().await);
+    let (world, leader) = World::with_leader(3).await;
     let successor = world.follower().await;
     for node in world.all() {
         node.features().raft.runtime_config().elect(false);
@@ -281,8 +275,7 @@ async fn ineligible_leader_steps_down_after_transfer_to_dead_successor() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn removing_one_voter_passes_through_a_joint_configuration() {
-    let world = World::of(4).await;
-    let leader = world.node(world.leader().await);
+    let (world, leader) = World::with_leader(4).await;
     let gone = world.follower().await;
     leader.remove(NodeId(gone), false).await.unwrap();
     let entries = leader.features().node.log().read(0, u64::MAX, usize::MAX).unwrap();

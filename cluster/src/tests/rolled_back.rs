@@ -15,6 +15,13 @@ async fn refusal_after_restart(world: &World<MemoryDisk>, id: u64) -> String {
     world.try_start(settings(id), LEVEL_NEWEST).await.map(drop).unwrap_err().to_string()
 }
 
+/// Stops all nodes, and starts one voter. It begins no later term, which would replace its vote.
+async fn restart_only(world: &World<MemoryDisk>, id: u64) -> crate::Cluster<store::MemoryEngine> {
+    world.kill_all_but(&[]).await;
+    let timers = Timers { heartbeat_ms: 100, election_min_ms: 600_000, election_max_ms: 700_000 };
+    world.start(Settings { timers, ..settings(id) }).await
+}
+
 /// Copies the data of two nodes, and commits ten entries. Then stops all nodes, and starts the two on their copies.
 /// Returns the third node's id and its committed entries. With `elect`, the third node wins a term after the copy.
 async fn roll_back_majority(world: &mut World<MemoryDisk>, elect: bool) -> (u64, Vec<LogEntry>) {
@@ -108,10 +115,7 @@ async fn old_copy_that_forgot_its_own_election_is_fenced_without_a_leader() {
     node.transfer(Some(node.settings().node)).await.unwrap();
     drop(node);
     world.agree().await;
-    world.kill_all_but(&[]).await;
-    // The voter must not begin a later term, which would replace its vote.
-    let timers = Timers { heartbeat_ms: 100, election_min_ms: 600_000, election_max_ms: 700_000 };
-    let voter = world.start(Settings { timers, ..settings(id % 3 + 1) }).await;
+    let voter = restart_only(&world, id % 3 + 1).await;
     world.add_disk(id, old);
     let node = world.start(settings(id)).await;
     until("it ends", || node.failure().is_some()).await;
@@ -123,10 +127,7 @@ async fn old_copy_that_forgot_its_own_election_is_fenced_without_a_leader() {
 async fn successor_that_gets_a_vote_unasked_is_not_fenced_and_can_lead() {
     let world = World::of(3).await;
     let id = world.follower().await;
-    world.kill_all_but(&[]).await;
-    // The voter must not begin a later term, which would replace its vote.
-    let timers = Timers { heartbeat_ms: 100, election_min_ms: 600_000, election_max_ms: 700_000 };
-    let voter = world.start(Settings { timers, ..settings(id % 3 + 1) }).await;
+    let voter = restart_only(&world, id % 3 + 1).await;
     // A leader steps down like this when its transfer times out. The successor has also missed a term.
     let raft = &voter.features().raft;
     let own = raft.with_raft_state(|state| *state.vote_ref()).await.unwrap();

@@ -17,8 +17,7 @@ fn prefer(sites: &[&str]) -> SitesChange {
 
 /// Nodes 1, 2 and 3 at the sites `a`, `b` and `c`. Node 1 leads.
 async fn three_sites() -> World<MemoryDisk> {
-    let world = World::of(3).await;
-    let node = world.node(world.leader().await);
+    let (world, node) = World::with_leader(3).await;
     for (id, site) in [(1, "a"), (2, "b"), (3, "c")] {
         world.node(id).set_sites(place(id, site)).await.unwrap();
     }

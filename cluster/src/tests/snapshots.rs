@@ -142,8 +142,7 @@ async fn peer_that_loses_an_installed_snapshot_is_fenced_and_stops() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn log_is_never_purged_beyond_persisted_state() {
-    let world = World::of(1).await;
-    let node = world.node(1);
+    let (world, node) = World::with_leader(1).await;
     world.write_items(&node, 40).await;
     let index = node.snapshot().await.unwrap();
     until("a purge", || node.status().purged > 0).await;

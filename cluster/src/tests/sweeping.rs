@@ -15,8 +15,7 @@ fn open(number: u8, lifetime_ms: u64) -> Item {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sweeper_removes_only_expired_sessions() {
-    let world = World::of(3).await;
-    let leader = world.node(world.leader().await);
+    let (_world, leader) = World::with_leader(3).await;
     let account = account_definition("admin", Role::SuperAdmin, "0");
     let items = vec![item(Command::DefineAccounts(vec![account])), open(1, 1), open(2, 36_000_000)];
     for result in leader.propose(Principal::System, items).await {

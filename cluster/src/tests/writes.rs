@@ -43,8 +43,7 @@ async fn request_key_is_idempotent_across_failover() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_writes_share_fsyncs() {
-    let world = World::of(3).await;
-    let leader = world.node(world.leader().await);
+    let (world, leader) = World::with_leader(3).await;
     let follower = world.node(world.follower().await);
     let before = leader.log().statistics().fsyncs;
     let written = (1_000..1_300).map(|key| write(&follower, item_with_key(key)));

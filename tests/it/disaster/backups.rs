@@ -123,9 +123,8 @@ async fn prune_to_one(dir: &Path) -> Value {
 
 #[tokio::test]
 async fn backup_of_a_recovered_clone_does_not_displace_the_real_ones() {
-    let mut cluster = Cluster::with_register().await;
+    let (mut cluster, officer) = Cluster::with_admin().await;
     let [dir, target] = ["backups", "restored"].map(|name| cluster.folder().join(name));
-    let officer = cluster.admin(0).await;
     let first = take_name(&dir, &cluster, 0).await;
     cluster.equal_state().await;
     // The real cluster is paused, so that it does not meet the clone at the address of node 3.
@@ -162,9 +161,8 @@ async fn backup_of_a_recovered_clone_does_not_displace_the_real_ones() {
 
 #[tokio::test]
 async fn backups_after_a_real_recovery_are_the_newest_and_are_pruned() {
-    let cluster = Cluster::with_register().await;
+    let (cluster, officer) = Cluster::with_admin().await;
     let dir = cluster.folder().join("backups");
-    let officer = cluster.admin(0).await;
     cluster.equal_state().await;
     cluster.kill(2).await;
     officer.report_each(&stations()[..3]).await;
