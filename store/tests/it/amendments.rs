@@ -18,9 +18,8 @@ use tally::outcome::{Answer, Outcome, Refusal};
 use tally::query::StateQueries as _;
 use tally::region::{RegionCode, StationCode};
 use tally::row::{Row, RowKey};
-use tally::sample;
-use tally::sample::amend;
-use tally::station::{CountKind, StationKind};
+use tally::sample::{self, amend};
+use tally::station::CountKind;
 
 use crate::elections::contest;
 use crate::fixture::{
@@ -60,10 +59,8 @@ fn item() -> impl Strategy<Value = Item> {
             3..6 => amend(Amendment::RestoreStation(station)),
             6..10 => amend(Amendment::MoveStation { station, to }),
             10 | 11 => Command::DefineStations(vec![StationDefinition {
-                code: code(one % 3),
-                kind: StationKind::Home,
-                name: None,
                 registered,
+                ..sample::station_definition(&code(one % 3).to_string())
             }]),
             12 if flag => amend(Amendment::RetireContest { contest: definition.id, successor: None }),
             12 => amend(Amendment::RestoreContest(definition.id)),

@@ -27,11 +27,8 @@ use crate::golden::{golden, golden_values};
 /// remaining commands.
 fn every_command() -> Vec<Proposal> {
     let account = AccountDefinition {
-        username: "petugas".to_owned(),
-        role: Role::Officer,
-        scope: Scope::Station(station(0)),
         credential: NewCredential::Password("$argon2id$".to_owned()),
-        active: true,
+        ..sample::account_definition("petugas", Role::Officer, &station(0).to_string())
     };
     let mut detailed = submission(form([1, 2, 3], 4));
     detailed.attachments = vec![AttachmentId([5; 32])];
@@ -45,15 +42,7 @@ fn every_command() -> Vec<Proposal> {
         Command::RaiseLevel { level: 2 },
         Command::AllocateNode,
         Command::DefineAccounts(vec![account.clone()]),
-        Command::OpenSession {
-            session: SessionId([1; 16]),
-            account: AccountId(1),
-            proof: Proof::Password("$argon2id$".to_owned()),
-            second_factor_step: None,
-            lifetime_ms: 1,
-            idle_ms: 1,
-            address: None,
-        },
+        sample::session_with(1, 1, "$argon2id$".to_owned(), 1),
         Command::CloseSession,
         FormStep::Correct { revision: 1, submission: detailed }.on(contest, station),
         FormStep::Hold { revision: 1, reason: reason.clone() }.on(contest, station),

@@ -12,7 +12,7 @@ use tally::ids::ContestId;
 use tally::query::StateQueries as _;
 use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
-use tally::station::{StationKind, Submission};
+use tally::station::Submission;
 
 use crate::fixture::{STATIONS, apply, form, founded, founding, memory, proposal, station, submission};
 
@@ -60,10 +60,8 @@ fn command() -> impl Strategy<Value = Command> {
             match kind {
                 0 | 1 => Command::DefineContest(definition),
                 2 => Command::DefineStations(vec![StationDefinition {
-                    code: station,
-                    kind: StationKind::Home,
-                    name: None,
                     registered: Some(250 + votes[0]),
+                    ..tally::sample::station_definition(&station.to_string())
                 }]),
                 3 => FormStep::Correct { revision: 1, submission }.on(contest, station),
                 4 => FormStep::Hold { revision: 1, reason }.on(contest, station),

@@ -10,11 +10,11 @@ use store::{
     FlushCallback, Identity, IncomingSnapshot, Log, LogEntry, LogId, Machine, MemoryDisk, Options, Payload,
     RocksDisk, SnapshotHandle, StateMemory, StoreError, codec, create_on,
 };
-use tally::account::{Role, Scope};
+use tally::account::Role;
 use tally::command::{AccountDefinition, Command, FormStep, Item, NewCredential, Principal, Proposal};
 use tally::form::Form;
 use tally::ids::AttachmentId;
-use tally::region::{RegionCode, StationCode};
+use tally::region::StationCode;
 use tally::rules::RuleSet;
 use tally::sample::{self, ADMIN, CLUSTER, Country, item};
 use tally::station::Submission;
@@ -221,11 +221,8 @@ pub(crate) fn mark(number: u64) -> Proposal {
 
 pub(crate) fn accounts(count: usize) -> Proposal {
     let account = |number: usize| AccountDefinition {
-        username: format!("petugas.{number}"),
-        role: Role::Auditor,
-        scope: Scope::Region(RegionCode::NATION),
         credential: NewCredential::Password("$argon2id$".to_owned()),
-        active: true,
+        ..sample::account_definition(&format!("petugas.{number}"), Role::Auditor, "0")
     };
     let commands = (0..count).map(|number| item(Command::DefineAccounts(vec![account(number)])));
     sample::proposal(Principal::System, 2_000, commands.collect())

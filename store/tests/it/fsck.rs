@@ -12,9 +12,7 @@ use tally::row::{Row, RowKey};
 use tally::sample;
 use tally::station::Tally;
 
-use crate::fixture::{
-    OpenStore, STATIONS, append, apply, entries, founding, mark, memory, ppwp, reports, rocks,
-};
+use crate::fixture::{STATIONS, append, apply, entries, founding, mark, memory, ppwp, reports, rocks};
 use crate::log_database::{change_database, key, without_segments};
 
 /// Appends and applies the entries of a small election, then builds a snapshot.
@@ -31,9 +29,9 @@ fn fill<E: Engine>(log: &Log<E>, machine: &Machine<E>) {
     machine.build_snapshot().unwrap();
 }
 
-fn filled<D: Disk>(disk: &D, (log, machine): OpenStore<D>) -> &D {
+/// Fills and closes a new store, and returns its disk.
+fn filled<D, E: Engine>((disk, (log, machine)): (D, (Log<E>, Machine<E>))) -> D {
     fill(&log, &machine);
-    drop((log, machine));
     disk
 }
 
@@ -84,9 +82,8 @@ fn put(key: Vec<u8>, value: Vec<u8>) -> Batch {
 
 #[test]
 fn fsck_accepts_intact_directory_on_both_engines() {
-    let (disk, opened) = memory();
-    let (place, rocks) = rocks();
-    let reports = [fsck_on(filled(&disk, opened)).unwrap(), fsck_on(filled(&place.disk, rocks)).unwrap()];
+    let place = filled(rocks());
+    let reports = [fsck_on(&filled(memory())).unwrap(), fsck_on(&place.disk).unwrap()];
     for report in &reports {
         assert_eq!(wrong(report), [""; 0], "{report:#?}");
         assert!(report.sound());
@@ -111,8 +108,7 @@ fn fsck_refuses_a_directory_in_use() {
 
 #[test]
 fn fsck_identifies_the_region_with_a_wrong_sum() {
-    let (disk, opened) = memory();
-    let report = after(filled(&disk, opened), |engine| {
+    let report = after(&filled(memory()), |engine| {
         // The first row of this family holds the national sums.
         let (key, value) = first(engine, 0x19);
         let row = decode_row(&RowKey::Aggregate(ppwp(), RegionCode::NATION), &value).unwrap();
@@ -127,8 +123,7 @@ fn fsck_identifies_the_region_with_a_wrong_sum() {
 
 #[test]
 fn fsck_detects_mismatch_between_form_and_history() {
-    let (disk, opened) = memory();
-    let report = after(filled(&disk, opened), |engine| {
+    let report = after(&filled(memory()), |engine| {
         let (key, value) = first(engine, 0x17);
         let station = tally::region::StationCode::new(1_101_012_001_001).unwrap();
         let Row::Tally(tally) = decode_row(&RowKey::Tally(ppwp(), station), &value).unwrap() else {
@@ -143,8 +138,7 @@ fn fsck_detects_mismatch_between_form_and_history() {
 #[test]
 fn fsck_detects_missing_rows() {
     let lose = |family: u8| {
-        let (disk, opened) = memory();
-        after(filled(&disk, opened), |engine| {
+        after(&filled(memory()), |engine| {
             let mut batch = Batch::new();
             batch.delete(first(engine, family).0);
             batch
@@ -158,9 +152,9 @@ fn fsck_detects_missing_rows() {
 
 #[test]
 fn fsck_and_scrub_find_flipped_bit_in_row() {
-    let (place, opened) = rocks();
+    let place = filled(rocks());
     let disk = &place.disk;
-    let report = after(filled(disk, opened), |engine| {
+    let report = after(disk, |engine| {
         let (key, mut value) = first(engine, 0x12);
         *value.last_mut().unwrap() ^= 1;
         put(key, value)
@@ -196,8 +190,7 @@ fn scrub_can_be_interrupted() {
 
 #[test]
 fn fsck_identifies_missing_and_misplaced_log_entries() {
-    let (disk, opened) = memory();
-    let disk = filled(&disk, opened);
+    let disk = &filled(memory());
     let all = open_on(disk, None, Options::default()).unwrap().0.read(0, u64::MAX, usize::MAX).unwrap();
     without_segments(disk, &all);
     change_database(disk, |batch| {
@@ -213,8 +206,8 @@ fn fsck_identifies_missing_and_misplaced_log_entries() {
 
 #[test]
 fn fsck_identifies_the_damaged_snapshot_file() {
-    let (place, opened) = rocks();
-    let disk = filled(&place.disk, opened);
+    let place = filled(rocks());
+    let disk = &place.disk;
     let snapshot = disk.list("snapshots").unwrap().remove(0);
     let directory = format!("snapshots/{snapshot}/state");
     let name = disk.list(&directory).unwrap().into_iter().find(|name| name.starts_with("OPTIONS")).unwrap();

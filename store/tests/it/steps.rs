@@ -15,9 +15,10 @@ use store::engine::disk::Space;
 use store::engine::{Batch, Direction, Disk, Engine, EngineError, OpenMode, Reader, SortedRow, Visit};
 
 /// How the crash is simulated when the step limit is reached.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) enum CrashMode {
     /// Once the limit is reached, every call fails. The test then simulates a power loss.
+    #[default]
     Errors,
     /// `kill -9` of this process.
     Kill,
@@ -26,7 +27,7 @@ pub(crate) enum CrashMode {
 type Hook = Box<dyn FnOnce() + Send>;
 
 /// Counts durable steps, and triggers the crash at a limit.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Steps {
     taken: Arc<AtomicU64>,
     limit: Arc<AtomicU64>,
@@ -41,15 +42,7 @@ pub(crate) struct Steps {
 
 impl Steps {
     pub(crate) fn new(limit: u64, mode: CrashMode) -> Self {
-        let steps = Self {
-            taken: Arc::default(),
-            limit: Arc::default(),
-            gets: Arc::default(),
-            accesses: Arc::default(),
-            stops_at_writes: false,
-            mode,
-            before_scan: Arc::default(),
-        };
+        let steps = Self { mode, ..Self::default() };
         steps.arm(limit);
         steps
     }
