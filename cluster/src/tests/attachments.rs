@@ -4,18 +4,14 @@ use std::time::Duration;
 
 use store::engine::Disk as _;
 use store::{AttachmentMetadata, Engine, MediaType, MemoryEngine};
-use tally::account::Role;
-use tally::command::{Command, FormStep, Item, Principal, RequestIdentity};
-use tally::contest::Contest;
+use tally::command::{FormStep, Item, Principal, RequestIdentity};
 use tally::form::Form;
 use tally::ids::{AttachmentId, Fingerprint, LogTime, NodeId, RequestKey, hex};
 use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
 use tally::region::StationCode;
 use tally::rules::RuleSet;
-use tally::sample::{
-    self, account_definition, item, open_session, ppwp, region_definition, station_definition,
-};
+use tally::sample::{self, Country, item, ppwp};
 use tally::station::Submission;
 
 use super::catching_up::without_scrub;
@@ -67,18 +63,11 @@ fn station(number: u64) -> StationCode {
 
 /// Defines a village with stations, a contest and an officer.
 pub(super) async fn define_election(node: &Cluster<MemoryEngine>) {
-    let defined = |number| station_definition(&station(number).to_string());
-    let mut contest = Contest { partial_forms: true, ..sample::contest() };
-    contest.options = [contest.options[0].clone()].into();
-    let account = account_definition("admin", Role::SuperAdmin, "0");
-    let regions = ["11", "1101", "110101", "1101012001"].map(region_definition).to_vec();
-    for (principal, command) in [
-        (Principal::Operator, Command::DefineRegions(regions)),
-        (Principal::Operator, Command::DefineStations((1..600).map(defined).collect())),
-        (Principal::Operator, Command::DefineContest(contest)),
-        (Principal::System, Command::DefineAccounts(vec![account])),
-        (Principal::System, open_session(1, 1, "admin")),
-    ] {
+    let country = Country::with_stations((1..600).map(station));
+    // The cluster is founded already.
+    let master_data = country.master_data().into_iter().skip(1).map(|command| (Principal::Operator, command));
+    let sign_in = country.sign_in().into_iter().map(|command| (Principal::System, command));
+    for (principal, command) in master_data.chain(sign_in) {
         let results = node.propose(principal, vec![item(command)]).await;
         let outcome = &results[0].as_ref().unwrap().outcome;
         assert!(!matches!(outcome, Outcome::Refused(_)), "{outcome:?}");
@@ -87,7 +76,7 @@ pub(super) async fn define_election(node: &Cluster<MemoryEngine>) {
 
 pub(super) fn report(number: u64, attachments: &[AttachmentId], holders: &[u64]) -> Item {
     let submission = Submission {
-        form: Form { votes: vec![5], ..Form::default() },
+        form: Form { votes: vec![5, 0, 0], ..Form::default() },
         confirm: RuleSet(!1),
         reason: Some("uji".into()),
         attachments: attachments.to_vec(),
