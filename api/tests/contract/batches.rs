@@ -1,7 +1,5 @@
 //! Batches: each item has its own result.
 
-use std::sync::atomic::Ordering;
-
 use api_reads::ports::SubmitError;
 use serde_json::{Value, json};
 
@@ -106,8 +104,7 @@ async fn batch_with_unknown_outcome_is_503_and_retry_succeeds() {
     let (world, token) = World::with_officer().await;
     let (first, other) = (uuid(), uuid());
     let items = json!([item(&first, STATION, 0, &form()), item(&other, SECOND, 0, &form())]);
-    *world.node.submit_fault.lock().unwrap() = Some(SubmitError::Unknown);
-    world.node.fault_after_effect.store(true, Ordering::Relaxed);
+    world.node.lose_responses(SubmitError::Unknown);
     refused(&send(&world, &token, &items).await, 503, "no-leader");
     let mut mixed = items.clone();
     mixed[1]["station"] = FAR.into();

@@ -177,8 +177,7 @@ async fn client_honours_retry_after_and_keeps_its_idempotency_key() {
     let world = World::new().await;
     let (client, transport) = client(&world.officer);
     client.sign_in("petugas", PASSWORD).await.expect("a session");
-    world.node.fault_after_effect.store(true, Ordering::Relaxed);
-    *world.node.submit_fault.lock().unwrap() = Some(SubmitError::Overloaded { retry_after_s: 3 });
+    world.node.lose_responses(SubmitError::Overloaded { retry_after_s: 3 });
     transport.sent.lock().unwrap().clear();
     let key = Uuid::new_v4();
     let error = client.put_tally(("ppwp", STATION), 0, key, &body()).await.expect_err("never answered");

@@ -4,10 +4,6 @@ use serde_json::{Value, json};
 
 use super::world::{FAR, STATION, World, column, form, misread, refused, tally, uuid};
 
-async fn page(world: &World) -> Value {
-    world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await.body
-}
-
 #[tokio::test]
 async fn third_reading_settles_a_disputed_form() {
     let world = World::reported().await;
@@ -22,7 +18,7 @@ async fn third_reading_settles_a_disputed_form() {
         (&other.body["state"], &other.body["differences"]),
         (&json!("disputed"), &json!(["/votes/100025"]))
     );
-    let shown = page(&world).await;
+    let shown = world.stored(STATION).await;
     assert_eq!((&shown["state"], &shown["flags"][0]["rule"]), (&json!("disputed"), &json!("R18")));
     assert_eq!(shown["history"][2]["reading"]["votes"]["100025"], 47);
     assert_eq!(shown["history"][2]["form"]["votes"]["100025"], 41, "what stands is not what was read");
@@ -32,7 +28,7 @@ async fn third_reading_settles_a_disputed_form() {
         (&json!("reviewed"), &json!(2)),
         "{third:?}"
     );
-    let shown = page(&world).await;
+    let shown = world.stored(STATION).await;
     assert_eq!(
         (&shown["form"]["votes"]["100025"], &shown["history"][3]["kind"]),
         (&json!(47), &json!("correction"))
@@ -99,12 +95,12 @@ async fn form_certified_by_district_can_be_certified_by_province() {
     let district = json!({"reason": "rapat pleno", "level": "district"});
     let certified = world.step("pengesah", "certifications", STATION, 1, &district).await;
     assert_eq!((certified.status, &certified.body["state"]), (200, &json!("certified")), "{certified:?}");
-    assert_eq!(page(&world).await["certified_level"], "district");
+    assert_eq!(world.stored(STATION).await["certified_level"], "district");
     let again = world.step("pengesah", "certifications", STATION, 1, &district).await;
     refused(&again, 409, "invalid-state");
     assert_eq!((&again.body["state"], &again.body["current_revision"]), (&json!("certified"), &json!(1)));
     assert_eq!(world.step("pengesah", "certifications", STATION, 1, &reason).await.status, 200);
-    let shown = page(&world).await;
+    let shown = world.stored(STATION).await;
     assert_eq!(
         (&shown["certified_level"], &shown["history"][2]["level"]),
         (&json!("province"), &json!("province"))
@@ -127,14 +123,14 @@ async fn large_correction_needs_approval_before_certification() {
         (&corrected.body["flags"][0]["rule"], &corrected.body["flags"][0]["severity"]),
         (&json!("R27"), &json!("note"))
     );
-    assert_eq!(page(&world).await["approval_pending"], true);
+    assert_eq!(world.stored(STATION).await["approval_pending"], true);
     let reason = json!({"reason": "dicocokkan dengan foto"});
     refused(&world.step("pengesah", "certifications", STATION, 2, &reason).await, 409, "invalid-state");
     let approved = world.step("pengesah", "approvals", STATION, 2, &reason).await;
     assert_eq!((approved.status, &approved.body["state"]), (200, &json!("reported")), "{approved:?}");
     refused(&world.step("pengesah", "approvals", STATION, 2, &reason).await, 409, "invalid-state");
     assert_eq!(world.step("pengesah", "certifications", STATION, 2, &reason).await.status, 200);
-    let shown = page(&world).await;
+    let shown = world.stored(STATION).await;
     assert_eq!(column(&shown["history"], "kind"), ["report", "correction", "approval", "certification"]);
 }
 
@@ -147,7 +143,7 @@ async fn revote_replaces_form_and_keeps_history() {
     body["count_kind"] = "revote".into();
     body["reason"] = "PSU atas putusan Bawaslu".into();
     assert_eq!(world.put(&token, STATION, 1, &body).await.status, 200);
-    let shown = page(&world).await;
+    let shown = world.stored(STATION).await;
     assert_eq!(column(&shown["history"], "count_kind"), [&Value::Null, &json!("revote")]);
     assert_eq!(shown["history"][0]["form"]["votes"]["100025"], 41);
     assert_eq!(world.get("/api/v1/results/ppwp/0").await.body["totals"]["votes"]["100025"], 60);

@@ -45,7 +45,7 @@ pub(crate) struct ModelNode {
     /// Injected error for the next submissions.
     pub(crate) submit_fault: Mutex<Option<SubmitError>>,
     /// Whether the node still applies a command before it returns the injected `submit_fault` error.
-    pub(crate) fault_after_effect: AtomicBool,
+    fault_after_effect: AtomicBool,
     /// Injected error for reads that wait for the cluster.
     pub(crate) read_fault: Mutex<Option<ReadError>>,
     /// Makes `status()` panic.
@@ -85,6 +85,12 @@ impl ModelNode {
     /// Freezes local reads at the current state.
     pub(crate) fn lag(&self) {
         *self.lagging.lock().unwrap() = Some((self.rows(), self.index()));
+    }
+
+    /// Makes the next submissions take effect, but return `fault`.
+    pub(crate) fn lose_responses(&self, fault: SubmitError) {
+        *self.submit_fault.lock().unwrap() = Some(fault);
+        self.fault_after_effect.store(true, Ordering::Relaxed);
     }
 
     pub(crate) fn rows(&self) -> BTreeMap<RowKey, Row> {

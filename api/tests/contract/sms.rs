@@ -58,10 +58,6 @@ impl Network {
         reply.body
     }
 
-    async fn stored(&self) -> Value {
-        self.world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await.body
-    }
-
     /// Encodes an HTTP request body as SMS messages, as the entry app does.
     async fn packed(
         &self,
@@ -106,7 +102,7 @@ async fn form_sent_by_both_sms_and_http_is_stored_once() {
     let by_sms = network.send(&parts).await.body;
     let online = world.put_with_key(&token, STATION, 1, &key, &second).await;
     assert_eq!((online.status, &online.body["receipt"]), (200, &by_sms["receipt"]));
-    assert_eq!(network.stored().await["history"].as_array().unwrap().len(), 2);
+    assert_eq!(network.world.stored(STATION).await["history"].as_array().unwrap().len(), 2);
 
     let online = world.put_with_key(&token, SECOND, 0, &uuid(), &first).await;
     let late = network.send(&network.packed(&token, SECOND, 0, &uuid(), &first).await).await.body;
@@ -139,7 +135,7 @@ async fn typed_correction_replaces_only_the_named_revision() {
     let network = Network::new().await;
     assert_eq!(network.typed("ralat 41 99 60 5 205").await["cause"], "exists");
     let first = network.typed("91 99 60 5 255").await;
-    assert_eq!(network.stored().await["form"]["turnout"], Value::Null);
+    assert_eq!(network.world.stored(STATION).await["form"]["turnout"], Value::Null);
     assert_eq!(network.typed("41 99 60 5 205").await["cause"], "exists");
     assert_eq!(network.typed("ralat 41 99 60 5 205").await["receipt"]["revision"], 2);
     let late = network.typed("91,99,60,5,255").await;
@@ -153,7 +149,7 @@ async fn typed_correction_replaces_only_the_named_revision() {
     let token = network.world.token("petugas").await;
     assert_eq!(network.world.put(&token, STATION, 2, &tally(&form())).await.status, 200);
     assert_eq!(network.typed("ralat3 1 2 3 4 10").await["cause"], "exists");
-    assert_eq!(network.stored().await["form"], form());
+    assert_eq!(network.world.stored(STATION).await["form"], form());
 }
 
 #[tokio::test]
@@ -203,7 +199,7 @@ async fn sms_with_the_numbers_of_an_import_survives_its_undo() {
         (&page["forms"][0]["status"], &page["forms"][1]["status"]),
         (&json!("changed"), &json!("undone"))
     );
-    assert_eq!(network.stored().await["form"], form());
+    assert_eq!(network.world.stored(STATION).await["form"], form());
     let late = network.send(&network.packed(&token, SECOND, 1, &uuid(), &tally(&other)).await).await.body;
     assert!(late["receipt"].is_null(), "an undone revision acknowledges no message: {late}");
 }
@@ -231,7 +227,7 @@ async fn replies_to_sms_typing_mistakes_match_golden_file() {
         answers = format!("{answers}{shown}\n  {answer}\n");
     }
     assert_eq!(answers, include_str!("sms_mistakes.txt"), "{answers}");
-    assert_eq!(network.stored().await["form"], Value::Null);
+    assert_eq!(network.world.stored(STATION).await["form"], Value::Null);
 }
 
 #[tokio::test]

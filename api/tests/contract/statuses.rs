@@ -1,7 +1,5 @@
 //! Tests writes of a single form: every HTTP status in the API contract, and the order in which a request is checked.
 
-use std::sync::atomic::Ordering;
-
 use api_reads::ports::{ReadError, SubmitError};
 use serde_json::{Value, json};
 
@@ -221,8 +219,7 @@ async fn each_submit_error_maps_to_its_http_status() {
         *world.node.submit_fault.lock().unwrap() = Some(fault);
         refused(&world.put(&token, STATION, 0, &tally(&form())).await, status, code);
     }
-    *world.node.submit_fault.lock().unwrap() = Some(SubmitError::Unknown);
-    world.node.fault_after_effect.store(true, Ordering::Relaxed);
+    world.node.lose_responses(SubmitError::Unknown);
     let key = uuid();
     let unknown = world.put_with_key(&token, STATION, 0, &key, &tally(&form())).await;
     refused(&unknown, 503, "no-leader");

@@ -330,6 +330,11 @@ impl World {
     pub(crate) async fn get(&self, path: &str) -> Reply {
         call(&self.public, "GET", path, &[], None).await
     }
+
+    /// A station's form in the contest `ppwp`, as the public reads it.
+    pub(crate) async fn stored(&self, station: &str) -> Value {
+        self.get(&format!("/api/v1/stations/{station}/ppwp")).await.body
+    }
 }
 
 /// Sends a request to a router, with an optional JSON body.

@@ -59,8 +59,7 @@ async fn sign_in_by_code_can_be_retried_after_a_lost_response() {
     let mut witness = Browser::new(&world.officer);
     let sign_in = ("/meja/masuk", "sandi");
     let fields = [("akun", "saksi-02"), ("kode", code.as_str()), ("baru", PASSWORD), ("ulang", PASSWORD)];
-    *world.node.submit_fault.lock().unwrap() = Some(SubmitError::DiskFull);
-    world.node.fault_after_effect.store(true, Ordering::Relaxed);
+    world.node.lose_responses(SubmitError::DiskFull);
     let lost = witness.fill("/meja/masuk", sign_in, &fields).await;
     assert_eq!(lost.status, 507, "{lost:?}");
     *world.node.submit_fault.lock().unwrap() = None;
@@ -178,8 +177,7 @@ async fn retried_account_upload_shows_same_valid_codes() {
     let mut admin = signed_in(&world, "admin").await;
     let list = "username,role,scope\nkpps-1,officer,3175091001087\nkpps-2,officer,3175091001100\n";
     let page = admin.get("/meja/perawatan").await;
-    *world.node.submit_fault.lock().unwrap() = Some(SubmitError::DiskFull);
-    world.node.fault_after_effect.store(true, Ordering::Relaxed);
+    world.node.lose_responses(SubmitError::DiskFull);
     let unknown = sent(&mut admin, filled(&page, "akun", list)).await;
     assert_eq!(unknown.status, 507, "{unknown:?}");
     *world.node.submit_fault.lock().unwrap() = None;

@@ -1,7 +1,5 @@
 //! Back office pages: second readings, holds and releases, bulk certification and the transaction lookup.
 
-use std::sync::atomic::Ordering;
-
 use api_reads::ports::SubmitError;
 use serde_json::{Value, json};
 
@@ -52,10 +50,6 @@ async fn reported() -> World {
     World::with_forms(&[(STATION, form()), (SECOND, form())]).await
 }
 
-async fn state(world: &World, station: &str) -> Value {
-    world.get(&format!("/api/v1/stations/{station}/ppwp")).await.body["state"].clone()
-}
-
 #[tokio::test]
 async fn revote_page_asks_for_confirmation_when_a_rule_is_broken() {
     let world = reported().await;
@@ -74,7 +68,7 @@ async fn revote_page_asks_for_confirmation_when_a_rule_is_broken() {
     let tick = asked.text.split_once("name=\"yakin\" value=\"").unwrap().1.split_once('"').unwrap().0;
     fields.push(("yakin", tick));
     assert_eq!(officer.answer(&asked, (&path, "revisi"), &fields).await.status, 303);
-    let stored = world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await.body;
+    let stored = world.stored(STATION).await;
     assert_eq!([&stored["count_kind"], &stored["revision"]], [&json!("revote"), &json!(2)]);
     assert!(officer.get(&format!("{path}?jenis=unmarked")).await.text.contains("value=\"47\""));
 }
@@ -100,11 +94,11 @@ async fn page_for_a_second_reading_hides_the_stored_numbers() {
         "{}",
         refused.text
     );
-    assert_eq!(state(&world, STATION).await, "reported");
+    assert_eq!(world.stored(STATION).await["state"], "reported");
     let same = read(&mut reader, &form()).await;
     let address = format!("/meja/formulir/ppwp/{SECOND}/baca?pesan=sesuai");
     assert_eq!(same.header("location"), address, "{same:?}");
-    assert_eq!(state(&world, STATION).await, "reviewed");
+    assert_eq!(world.stored(STATION).await["state"], "reviewed");
     assert!(reader.get(&address).await.text.contains("Bacaan kedua sama"));
 
     let other = misread(47);
@@ -118,7 +112,7 @@ async fn page_for_a_second_reading_hides_the_stored_numbers() {
     let decides = confirmed(&mut third, &other).await;
     let address = format!("/meja/formulir/ppwp/{SECOND}/baca?pesan=menentukan");
     assert_eq!(decides.header("location"), address, "{decides:?}");
-    assert_eq!(state(&world, STATION).await, "reviewed");
+    assert_eq!(world.stored(STATION).await["state"], "reviewed");
     assert!(third.get(&address).await.text.contains("sama dengan bacaan kedua"));
 }
 
@@ -126,8 +120,7 @@ async fn page_for_a_second_reading_hides_the_stored_numbers() {
 async fn review_retried_after_a_lost_response_is_recorded_only_once() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
-    *world.node.submit_fault.lock().unwrap() = Some(SubmitError::DiskFull);
-    world.node.fault_after_effect.store(true, Ordering::Relaxed);
+    world.node.lose_responses(SubmitError::DiskFull);
     let lost = read(&mut reader, &form()).await;
     assert_eq!(lost.status, 507, "{lost:?}");
     *world.node.submit_fault.lock().unwrap() = None;
@@ -150,7 +143,11 @@ async fn review_input_is_kept_when_the_session_ends() {
     assert_eq!(reader.sign_in("pembaca", crate::world::PASSWORD).await.status, 303);
     let asked = reader.answer(&over, (READING, "revisi"), &[]).await;
     assert!(asked.status == 403 && asked.text.contains("sebelum pembaca masuk"), "{asked:?}");
-    assert_eq!(state(&world, STATION).await, "reported", "nothing is done before it is sent by its account");
+    assert_eq!(
+        world.stored(STATION).await["state"],
+        "reported",
+        "nothing is done before it is sent by its account"
+    );
     let sent = reader.answer(&asked, (READING, "revisi"), &[]).await;
     assert!(sent.header("location").ends_with("pesan=sesuai"), "{sent:?}");
     // No page echoes a typed password.
@@ -169,7 +166,7 @@ async fn certifier_can_certify_forms_in_bulk() {
     assert_eq!(without.status, 400, "a step has a reason: {without:?}");
     let held = certifier.fill(&page, (&steps, "holds"), &[("alasan", "angka tidak terbaca")]).await;
     assert_eq!(held.header("location"), format!("{page}?pesan=ditahan"), "{held:?}");
-    assert_eq!(state(&world, STATION).await, "held");
+    assert_eq!(world.stored(STATION).await["state"], "held");
     assert!(certifier.get(&page).await.text.contains("angka tidak terbaca"));
     let released = certifier.fill(&page, (&steps, "releases"), &[("alasan", "sudah dicocokkan")]).await;
     assert_eq!(released.status, 303);
@@ -188,17 +185,15 @@ async fn certifier_can_certify_forms_in_bulk() {
         "{}",
         partly.text
     );
-    assert_eq!(
-        (state(&world, STATION).await, state(&world, SECOND).await),
-        (json!("certified"), json!("reviewed"))
-    );
+    assert_eq!(world.stored(STATION).await["state"], "certified");
+    assert_eq!(world.stored(SECOND).await["state"], "reviewed");
     let nothing = certifier.fill(list, ("/meja/sahkan", "Sahkan yang dipilih"), &[("alasan", "x")]).await;
     assert_eq!(nothing.status, 400);
     let right = format!("{SECOND}:1");
     let fields = [("alasan", "berita acara 12"), ("pilih", right.as_str())];
     let done = certifier.fill(list, ("/meja/sahkan", "Sahkan yang dipilih"), &fields).await;
     assert!(done.header("location").contains("pesan=disahkan"), "{done:?}");
-    assert_eq!(state(&world, SECOND).await, "certified");
+    assert_eq!(world.stored(SECOND).await["state"], "certified");
     let empty = certifier.get(list).await.text;
     assert!(empty.contains("Tidak ada formulir") && !empty.contains("Sahkan yang dipilih"), "{empty}");
 }
