@@ -63,9 +63,7 @@ async fn images(cluster: &Cluster) -> Vec<String> {
 }
 
 async fn download(cluster: &Cluster, base: &str, path: &str) -> Vec<u8> {
-    let response = cluster.http().get(format!("{base}{path}")).send().await.unwrap();
-    assert_eq!(response.status(), 200, "{path}");
-    response.bytes().await.unwrap().to_vec()
+    cluster.download(&format!("{base}{path}")).await
 }
 
 #[tokio::test]

@@ -207,6 +207,13 @@ impl Cluster {
         client::send(self.http.get(url)).await.expect("an answer of the public listener")
     }
 
+    /// The body of a file at `url`, which need not be text. Panics unless the status is 200.
+    pub async fn download(&self, url: &str) -> Vec<u8> {
+        let response = self.http.get(url).send().await.expect("an answer");
+        assert_eq!(response.status(), 200, "{url}");
+        response.bytes().await.expect("a whole file").into()
+    }
+
     /// Waits until a node's public page contains `text`, and returns the page. Cached pages lag briefly behind a write.
     pub async fn shows(&self, node: usize, path: &str, text: &str) -> String {
         wait::until(&format!("{text} in {path}"), async || {

@@ -32,7 +32,7 @@ async fn assert_restores(world: &World, photos: &[Value]) {
 async fn largest_object(world: &World, store: &Seaweed, backup: &Value) -> String {
     let address =
         store.address_of(&format!("cadangan/backups/{}.manifest", backup["backup"].as_str().unwrap()));
-    let frame = world.cluster.http().get(address).send().await.unwrap().bytes().await.unwrap();
+    let frame = world.cluster.download(&address).await;
     assert_eq!(sha256(&frame), backup["sha256"]);
     let dir = world.cluster.folder().join("lokal");
     run(&mut world.backup_command(dir.to_str().unwrap())).await.expect_code(0);

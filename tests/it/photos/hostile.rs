@@ -135,7 +135,7 @@ async fn cleaned(world: &World, officer: &Officer) {
     let index = report(officer, &kit::country::stations()[3], &uploaded).await;
     let path = format!("/api/v1/attachments/{}", uploaded["sha256"].as_str().unwrap());
     let url = format!("{}{path}?min_index={index}", world.cluster.nodes()[2].public);
-    let kept = world.cluster.http().get(url).send().await.unwrap().bytes().await.unwrap();
+    let kept = world.cluster.download(&url).await;
     assert!(kept.starts_with(&[0xff, 0xd8, 0xff]) && kept.ends_with(&[0xff, 0xd9]));
     assert!(!contains(&kept, b"script") && !contains(&kept, b"PK\x03\x04"));
 

@@ -7,11 +7,8 @@ use tests::pictures::{contains, photo, sha256, shown};
 
 use super::{World, object_store, report};
 
-async fn bytes_at(world: &World, node: usize, path: &str) -> (u16, Vec<u8>) {
-    let url = format!("{}{path}", world.cluster.nodes()[node].public);
-    let response = world.cluster.http().get(url).send().await.expect("an answer");
-    let status = response.status().as_u16();
-    (status, response.bytes().await.expect("all bytes").to_vec())
+async fn bytes_at(world: &World, node: usize, path: &str) -> Vec<u8> {
+    world.cluster.download(&format!("{}{path}", world.cluster.nodes()[node].public)).await
 }
 
 #[tokio::test]
@@ -51,18 +48,18 @@ async fn keeps_the_contract(world: &World, files_each: usize) {
         assert_eq!(shown["attachments"][0]["media_type"], "image/jpeg");
         assert_eq!(shown["attachments"][0]["size"], uploaded["size"]);
     }
-    let (status, first) = bytes_at(world, 0, &path).await;
-    assert_eq!((status, sha256(&first)), (200, uploaded["sha256"].as_str().unwrap().to_owned()));
+    let first = bytes_at(world, 0, &path).await;
+    assert_eq!(sha256(&first), uploaded["sha256"]);
     assert_cleaned(&came, &first);
 
     for node in 0..3 {
-        assert_eq!(bytes_at(world, node, &path).await, (200, first.clone()), "node {node}");
+        assert_eq!(bytes_at(world, node, &path).await, first, "node {node}");
         let files = world.stored(node);
         assert_eq!(files.len(), files_each, "node {node}: {files:?}");
         for file in files {
             std::fs::remove_file(file).unwrap();
         }
-        assert_eq!(bytes_at(world, node, &path).await, (200, first.clone()), "node {node} fetched it again");
+        assert_eq!(bytes_at(world, node, &path).await, first, "node {node} fetched it again");
     }
     assert_download_headers(world, &path).await;
 

@@ -16,11 +16,8 @@ use super::{counted, election_report};
 /// Downloads a result file into a folder.
 async fn file(cluster: &Cluster, folder: &TempDir, name: &str) -> std::path::PathBuf {
     let url = format!("{}/api/v1/exports/{CONTEST}/{name}", cluster.nodes()[0].public);
-    let answer = cluster.http().get(url).send().await.expect("an answer");
-    assert_eq!(answer.status(), 200, "{name}");
     let path = folder.path().join(name);
-    let bytes = answer.bytes().await.expect("a whole file");
-    write_bytes(&path, &bytes);
+    write_bytes(&path, &cluster.download(&url).await);
     path
 }
 

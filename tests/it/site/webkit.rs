@@ -2,7 +2,6 @@
 //!
 //! Invariant: driver, browser and display stop on drop. Nothing is drawn on a real screen.
 
-use std::net::TcpListener;
 use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -10,6 +9,7 @@ use std::time::Duration;
 use reqwest::Client;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::{Value, json};
+use tests::client::send;
 use tests::program::require;
 use tests::wait;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
@@ -32,10 +32,7 @@ impl WebKit {
     pub(super) async fn start(http: Client, (width, height): (u32, u32)) -> Self {
         require(&["/usr/bin/WebKitWebDriver", "/usr/bin/Xvfb"]);
         let (display, number) = display((width, height)).await;
-        let port = TcpListener::bind(("127.0.0.1", 0))
-            .and_then(|socket| socket.local_addr())
-            .expect("a port")
-            .port();
+        let port = kit::ports::free(1).unwrap();
         let driver = Command::new("WebKitWebDriver")
             .args(["--host=127.0.0.1", &format!("--port={port}")])
             .env("DISPLAY", format!(":{number}"))
@@ -77,14 +74,8 @@ impl WebKit {
         if let Some(body) = body {
             request = request.json(&body);
         }
-        let answer = request.send().await.map_err(|error| error.to_string())?;
-        let ok = answer.status().is_success();
-        let text = answer.text().await.map_err(|error| error.to_string())?;
-        if !ok {
-            return Err(text);
-        }
-        let mut whole: Value = serde_json::from_str(&text).map_err(|error| error.to_string())?;
-        Ok(whole["value"].take())
+        let answer = send(request).await?;
+        if answer.status == 200 { Ok(answer.json()["value"].take()) } else { Err(answer.text) }
     }
 }
 
