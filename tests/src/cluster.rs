@@ -310,27 +310,6 @@ impl Cluster {
         Invitation::open(invite, self.authority.parent().unwrap(), file).await.unwrap()
     }
 
-    /// Raises the feature level step by step, once all members have reported the levels they support.
-    pub async fn raise_level(&self, level: u64) {
-        wait::until(&format!("level {level}"), async || {
-            let status = self.public(0, "/api/v1/status?consistency=linearizable").await.json();
-            if status["level"].as_u64()? >= level {
-                return Some(());
-            }
-            self.rakit(&["level", "raise", "--yes"]).await;
-            None
-        })
-        .await;
-    }
-
-    /// Raises the feature level to the highest one that the nodes' release supports.
-    pub async fn raise_level_fully(&self) {
-        wait::until_true("the newest level", async || {
-            self.rakit(&["level", "raise", "--all", "--yes"]).await.done()
-        })
-        .await;
-    }
-
     /// Waits until the transparency log has `entries` entries and all nodes have signed its checkpoint and its totals.
     /// The log's files then stay the same until the next form arrives.
     pub async fn signed_by_all(&self, entries: usize) {
