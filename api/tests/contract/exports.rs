@@ -87,20 +87,24 @@ async fn correction_appears_in_next_export() {
 }
 
 #[tokio::test]
-async fn cached_export_is_served_until_client_requests_newer_index() {
+async fn cached_export_is_served_until_client_requests_newer_index_or_master_data_changes() {
     let world = World::counted().await;
     let path = "/api/v1/exports/ppwp/3175.csv";
     let index = |headers: &HeaderMap| headers["rakit-index"].to_str().unwrap().parse::<u64>().unwrap();
     let (_, first, before) = download(&world.public, path, &[]).await;
-    let station = json!({"code": "3175091001101", "kind": "home", "registered": 250});
-    world.define("regions", &json!({"stations": [station]})).await;
+    world.token("petugas").await;
+    assert!(world.node.index() > index(&first), "signing in writes to the log");
     let (_, second, kept) = download(&world.public, path, &[]).await;
     assert!(kept == before && index(&second) == index(&first), "no form has come in, and it says so");
     for option in [format!("min_index={}", world.node.index()), "consistency=linearizable".to_owned()] {
-        let (status, headers, bytes) = download(&world.public, &format!("{path}?{option}"), &[]).await;
+        let (status, headers, _) = download(&world.public, &format!("{path}?{option}"), &[]).await;
         assert_eq!((status, index(&headers)), (200, world.node.index()), "{option}");
-        assert!(String::from_utf8(bytes).unwrap().contains("\r\n3175091001101,"), "{option}");
     }
+    let station = json!({"code": "3175091001101", "kind": "home", "registered": 250});
+    world.define("regions", &json!({"stations": [station]})).await;
+    let (status, headers, bytes) = download(&world.public, path, &[]).await;
+    assert_eq!((status, index(&headers)), (200, world.node.index()), "new master data needs no option");
+    assert!(String::from_utf8(bytes).unwrap().contains("\r\n3175091001101,"));
 }
 
 #[tokio::test]

@@ -144,7 +144,7 @@ async fn cluster_operations_return_documented_http_status() {
     refused(&post("transfer", json!({"to": "x"})).await, 400, "bad-request");
     assert_eq!(post("level", json!({"level": 2})).await.body, json!({"level": 2}));
     refused(&post("level", json!({"level": 9})).await, 500, "internal");
-    assert_eq!(post("snapshot", json!({})).await.body, json!({"index": 1}));
+    assert_eq!(post("snapshot", json!({})).await.body, json!({"index": 2}));
     let removed = call(&world.ops, "DELETE", "/api/v1/cluster/members/4", &[], None).await;
     assert_eq!(removed.status, 204);
     refused(&call(&world.ops, "DELETE", "/api/v1/cluster/members/9", &[], None).await, 409, "invalid-state");

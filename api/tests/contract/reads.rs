@@ -208,7 +208,10 @@ async fn consistent_reads_fail_instead_of_returning_stale_data() {
 async fn public_status_lists_members_without_their_addresses() {
     let world = World::new().await;
     let reply = world.get("/api/v1/status").await;
-    assert_eq!(keys(&reply.body), ["cluster", "epoch", "level", "leader", "nodes", "index"]);
+    assert_eq!(
+        keys(&reply.body),
+        ["cluster", "epoch", "level", "leader", "nodes", "index", "master_data_index"]
+    );
     assert_eq!(keys(&reply.body["nodes"][0]), ["id", "role", "reachable", "index", "lag", "release"]);
     assert!(!reply.text.contains("127.0.0.1"));
 }
