@@ -304,7 +304,8 @@ fn backups_with_same_id_are_both_kept() {
 
 #[test]
 fn recovery_uses_only_the_state_if_the_log_has_a_gap() {
-    let disk = MemoryDisk::new();
+    let place = tempfile::tempdir().unwrap();
+    let disk = RocksDisk::new(&place.path().join("old"));
     let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     let all: Vec<_> = founding().into_iter().chain(reports(6)).collect();
     let entries = entries(1, &all);
@@ -316,7 +317,7 @@ fn recovery_uses_only_the_state_if_the_log_has_a_gap() {
     change_database(&disk, |batch| batch.delete(key(6)));
     let survivor = Survivor::examine(disk).unwrap();
     assert!(survivor.report().faults[0].contains("index 6"), "{:?}", survivor.report());
-    let target = MemoryDisk::new();
+    let target = RocksDisk::new(&place.path().join("new"));
     assert_eq!((survivor.report().state_only, survivor.report().last), (true, entries[3].id));
     let made =
         recover(&target, &survivor, &epoch_plan(EpochCause::Recovered, entries[3].id), u64::MAX).unwrap();

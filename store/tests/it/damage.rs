@@ -43,7 +43,7 @@ struct Fixture {
 const PURGED: u64 = 3;
 const TERM: u64 = 3;
 
-/// Each flush fills a segment, so that no segment has unused space.
+/// Each flush begins a small segment.
 fn options() -> Options {
     Options { segment_bytes: 1, ..Options::default() }
 }
@@ -196,6 +196,8 @@ fn may_be_harmless(kind: &str, damage: Damage) -> bool {
         // A crash can tear the last record of a RocksDB manifest. The node then falls back on the previous state or on
         // the log.
         "log/MANIFEST" | "state/MANIFEST" => matches!(damage, Damage::CutTail | Damage::Cut(700)),
+        // A segment may be purged, and has unused space. The tests in `segments` require that damage to a group is found.
+        "segments/log" => true,
         // Any damage to these files may be harmless. RocksDB never reads `OPTIONS` and `IDENTITY`, the
         // write-ahead logs are empty, a spare has no content, and the store removes a snapshot with a damaged manifest when it opens.
         "log/OPTIONS" | "state/OPTIONS" | "log/IDENTITY" | "state/IDENTITY" | "state/wal" | "log/wal"

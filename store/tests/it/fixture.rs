@@ -41,8 +41,8 @@ pub(crate) fn founded() -> (MemoryDisk, OpenStore<MemoryDisk>) {
 
 /// An in-memory machine with the given limits for its caches and write buffer.
 pub(crate) fn machine_with(memory: StateMemory) -> Machine<store::MemoryEngine> {
-    let machine =
-        create_on(&MemoryDisk::new(), &IDENTITY, Options { memory, ..Options::default() }).unwrap().1;
+    let options = Options { memory, segment_bytes: 1, ..Options::default() };
+    let machine = create_on(&MemoryDisk::new(), &IDENTITY, options).unwrap().1;
     machine.preload().unwrap();
     machine
 }

@@ -255,6 +255,13 @@ fn open_fails_if_acknowledged_entries_are_missing() {
     assert!(error.to_string().contains("join again"), "{error}");
 }
 
+fn fail_next_flush(disk: &MemoryDisk, log: &Log<store::MemoryEngine>) {
+    // The first flush opens the segment, which syncs it once more.
+    log.save_vote(Vote { term: 1, node: 2, committed: true }, Box::new(drop)).unwrap();
+    log.drive();
+    disk.fail_next_file_sync("segments/log-");
+}
+
 #[test]
 fn failed_flush_is_fatal_and_stops_acknowledgements() {
     let disk = MemoryDisk::new();
@@ -264,7 +271,7 @@ fn failed_flush_is_fatal_and_stops_acknowledgements() {
         counted.fetch_add(1, Ordering::SeqCst);
     });
     let (log, _machine) = create_on(&disk, &IDENTITY, Options { fatal, ..driven() }).unwrap();
-    disk.fail_next_file_sync("segments/log-");
+    fail_next_flush(&disk, &log);
     for index in 0..2 {
         let (callback, result) = flushed();
         log.append(vec![entry(index, 1, 10)], callback).unwrap();
@@ -279,7 +286,7 @@ fn restart_after_a_failed_flush_makes_readable_entries_durable() {
     let disk = MemoryDisk::new();
     let options = || Options { fatal: Arc::new(|_| ()), ..driven() };
     let (log, machine) = create_on(&disk, &IDENTITY, options()).unwrap();
-    disk.fail_next_file_sync("segments/log-");
+    fail_next_flush(&disk, &log);
     log.append(vec![entry(0, 1, 10_000)], flushed().0).unwrap();
     log.drive();
     drop((log, machine));

@@ -1,6 +1,6 @@
 //! A log that an earlier release stored in the database `log/` moves to the segments, and loses nothing in a crash.
 
-use store::engine::{Batch, Disk as _, Engine as _, OpenMode, Reader as _};
+use store::engine::{Batch, Disk, Engine as _, OpenMode, Reader as _};
 use store::fsck::fsck_on;
 use store::{LogEntry, MemoryDisk, StoreError, Vote, create_on, open_on};
 use tally::ids::unhex;
@@ -19,7 +19,7 @@ pub(crate) fn key(index: u64) -> Vec<u8> {
     [&[1_u8][..], &index.to_be_bytes()].concat()
 }
 
-pub(crate) fn change_database(disk: &MemoryDisk, change: impl FnOnce(&mut Batch)) {
+pub(crate) fn change_database(disk: &impl Disk, change: impl FnOnce(&mut Batch)) {
     let database = disk.open("log", OpenMode::Open).unwrap();
     let mut batch = Batch::new();
     change(&mut batch);
@@ -28,7 +28,7 @@ pub(crate) fn change_database(disk: &MemoryDisk, change: impl FnOnce(&mut Batch)
 }
 
 /// Puts entries into the database of a closed store.
-pub(crate) fn put(disk: &MemoryDisk, entries: &[LogEntry]) {
+fn put(disk: &impl Disk, entries: &[LogEntry]) {
     change_database(disk, |batch| {
         for entry in entries {
             batch.put(key(entry.id.index), store::codec::encode_entry(entry));
@@ -37,7 +37,7 @@ pub(crate) fn put(disk: &MemoryDisk, entries: &[LogEntry]) {
 }
 
 /// Turns a closed store into one that has its whole log in the database.
-pub(crate) fn without_segments(disk: &MemoryDisk, entries: &[LogEntry]) {
+pub(crate) fn without_segments(disk: &impl Disk, entries: &[LogEntry]) {
     disk.remove_tree("segments").unwrap();
     disk.write_whole("SYNCED", &unhex(MARK).unwrap()).unwrap();
     change_database(disk, |batch| batch.put([0, 3], unhex(VOTE_FRAME).unwrap()));
