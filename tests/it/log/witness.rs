@@ -174,7 +174,11 @@ async fn page_ahead_of_the_totals_is_kept_for_the_next_round(cluster: &Cluster, 
     };
     round_with("no signed totals cover").await;
     drop((page, home, totals));
-    assert!(round_with("valid: published 1,").await.contains("unknown-layout"));
+    let unchecked = round_with("valid: published 1,").await;
+    assert!(
+        unchecked.contains("unknown-layout") && !unchecked.contains(r#""outcome":"verified""#),
+        "{unchecked}"
+    );
     round_with(r#""outcome":"verified""#).await;
 }
 

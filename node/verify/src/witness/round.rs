@@ -99,6 +99,12 @@ impl Witness {
                     Some((url, client)) => cosign::send(url, client, self.state.key(), &checkpoint)
                         .await
                         .map(|()| Outcome::Cosigned),
+                    None if report.notices.iter().any(|notice| notice.kind == FindingKind::UnknownLayout) => {
+                        Err(AuditError::Incomplete(Failure::precondition(text!(
+                            "halaman HTML tidak diperiksa; pakai rilis yang dijalankan situs itu",
+                            "the HTML pages were not checked; use the release that the site runs"
+                        ))))
+                    }
                     None => Ok(Outcome::Verified),
                 }
             }
