@@ -45,4 +45,7 @@ async fn rollout_from_the_previous_release_asks_for_its_newest_level() {
     let raised = place.rakit("level raise --all --yes --json").await.expect_code(0).json();
     assert_eq!(raised["level"], previous.level);
     assert_eq!(place.rakit("rollout --plan --json").await.expect_code(0).json()["order"][0], 1);
+    // The manual upgrades the admin machine last, so this tool also rolls out the next release.
+    let next = place.rakit("rollout --plan --release 99.0.0").await.expect_code(5);
+    assert!(next.stderr.contains("rakit level raise --all"), "{next:?}");
 }

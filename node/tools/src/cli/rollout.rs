@@ -14,7 +14,7 @@ use node_setup::failure::Failure;
 use node_setup::messages::print_error;
 use node_setup::text;
 use serde_json::{Value, json};
-use tally::{LEVEL_FLOOR, Levels};
+use tally::{LEVEL_FLOOR, LEVEL_NEWEST, Levels};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::poller::{IgnoredConditions, NodePoller, SiteReport, Survey, current_conditions, messages};
@@ -116,8 +116,10 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             return Err(Failure::unavailable(messages::no_response()));
         };
         let (rollout, addresses) = choose(arguments, &file, &first.cluster, survey.level())?;
-        if rollout.goal == Goal::Release(OWN_RELEASE.to_owned()) {
-            refuse_below_floor(&survey)?;
+        if let Goal::Release(release) = &rollout.goal
+            && let Some(floor) = floor_of(release)
+        {
+            refuse_below_floor(&survey, release, floor)?;
         }
         poller.remember(addresses);
         let site_risk = SiteReport::of(&answers).restart_warning(&rollout.waiting(&survey));
@@ -224,7 +226,7 @@ fn target_release(arguments: &Arguments) -> String {
 
 /// Refuses a cluster in which a node of this release would not serve: one with a member older than the previous release,
 /// or one whose feature level is below the floor.
-fn refuse_below_floor(survey: &Survey) -> Result<(), Failure> {
+fn refuse_below_floor(survey: &Survey, goal: &str, floor: u32) -> Result<(), Failure> {
     if let Some(old) = survey.reports().find(|report| report.levels.newest < LEVEL_FLOOR) {
         let id = old.node.0;
         let release = &old.release;
@@ -234,13 +236,27 @@ fn refuse_below_floor(survey: &Survey) -> Result<(), Failure> {
         )));
     }
     let level = survey.level();
-    if (1..LEVEL_FLOOR).contains(&level) {
+    if (1..floor).contains(&level) {
         return Err(Failure::precondition(text!(
-            "rilis {OWN_RELEASE} melayani mulai tingkat fitur {LEVEL_FLOOR}, dan klaster ini di tingkat {level}; jalankan `rakit level raise --all` dahulu; tidak ada simpul yang disentuh",
-            "release {OWN_RELEASE} serves from feature level {LEVEL_FLOOR}, and this cluster is at {level}; run `rakit level raise --all` first; no node was touched"
+            "rilis {goal} melayani mulai tingkat fitur {floor}, dan klaster ini di tingkat {level}; jalankan `rakit level raise --all` dahulu; tidak ada simpul yang disentuh",
+            "release {goal} serves from feature level {floor}, and this cluster is at {level}; run `rakit level raise --all` first; no node was touched"
         )));
     }
     Ok(())
+}
+
+/// The lowest level that `release` serves, if it is this release or a later one. A later one serves only from this
+/// release's newest level on.
+fn floor_of(release: &str) -> Option<u32> {
+    let series = |release: &str| {
+        let mut numbers = release.split('.').map(str::parse::<u32>);
+        Some((numbers.next()?.ok()?, numbers.next()?.ok()?))
+    };
+    match series(release)?.cmp(&series(OWN_RELEASE)?) {
+        std::cmp::Ordering::Less => None,
+        std::cmp::Ordering::Equal => Some(LEVEL_FLOOR),
+        std::cmp::Ordering::Greater => Some(LEVEL_NEWEST),
+    }
 }
 
 /// Refuses a release that does not support the active feature level. The command knows the supported levels only for
@@ -399,7 +415,7 @@ mod tests {
         status["level"] = json!(LEVEL_FLOOR - 1);
         status["nodes"][0]["levels"]["newest"] = json!(LEVEL_FLOOR - 1);
         let survey = Survey::new(&[serde_json::from_value(status).unwrap()], &BTreeMap::new(), "");
-        let refusal = refuse_below_floor(&survey).unwrap_err().text;
+        let refusal = refuse_below_floor(&survey, OWN_RELEASE, LEVEL_FLOOR).unwrap_err().text;
         assert!(refusal.contains(&text!("melalui 0.5.0", "upgrade through 0.5.0")), "{refusal}");
     }
 
