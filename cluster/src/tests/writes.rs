@@ -10,6 +10,8 @@ use tally::query::StateQueries as _;
 use tally::sample::account_definition;
 
 use super::harness::{TIMEOUT, World, item_with_key, member, number, numbers, settings, until, write};
+use crate::rpc::route::Route;
+use crate::rpc::wire::forward;
 use crate::timers::Timers;
 use crate::{Cluster, ProposeError, ReadError, ReadMode, Settings, runtime};
 
@@ -39,6 +41,20 @@ async fn request_key_is_idempotent_across_failover() {
     let again = write(&survivor, item_with_key(77)).await;
     assert_eq!((again.replay, &again.outcome), (true, &first.outcome));
     assert_eq!(number(&write(&survivor, world.item()).await), number(&first) + 1);
+}
+
+/// A node of release 0.5.0 forwards in this way until it has applied the raise to level 6.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn leader_accepts_a_single_forwarded_write() {
+    let world = World::of(3).await;
+    let follower = world.node(world.follower().await);
+    let link = follower.features().node.peers().link(&member(world.leader().await), crate::Purpose::Forward);
+    let request =
+        forward::encode_request(&mut tally::sample::proposal(Principal::System, 0, vec![item_with_key(7)]));
+    let response = link.call(Route::Forward, request, TIMEOUT).await.unwrap();
+    let again = write(&follower, item_with_key(7)).await;
+    assert!(again.replay);
+    assert_eq!(numbers(&forward::decode_response(response).unwrap()), [number(&again)]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
