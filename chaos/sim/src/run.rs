@@ -151,9 +151,8 @@ async fn found(world: &Arc<World>, plan: &Plan) -> Result<(), String> {
     }
     let first = world.node(1).ok_or("node 1 does not start")?;
     let members = (1..=plan.nodes).map(member).collect();
-    let raises = (2..=LEVEL_OLD).map(|level| Item { request: None, command: Command::RaiseLevel { level } });
-    let made = first
-        .call(|cluster| async move { cluster.initialize(members, "Uji".into(), raises.collect()).await });
+    let raises = cluster::floor::raises(1, LEVEL_OLD);
+    let made = first.call(|cluster| async move { cluster.initialize(members, "Uji".into(), raises).await });
     made.await.ok_or("node 1 ended")?.map_err(|error| error.to_string())?;
     for (number, (principal, command)) in country::founding().into_iter().enumerate() {
         let key = u64::MAX - number as u64;

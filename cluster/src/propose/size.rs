@@ -32,8 +32,8 @@ pub(super) fn split(items: Vec<Item>) -> Vec<Vec<Item>> {
     chunks
 }
 
-/// The part of [`SPLIT_BYTES`] that a command takes for the rows that it may write. Below feature level 10, nothing
-/// else limits the work of an entry.
+/// The part of [`SPLIT_BYTES`] that a command takes for the rows that it may write. It keeps a request's
+/// entries within their budget of work.
 fn work_share(command: &Command) -> usize {
     if let Command::Amend { amendment, .. } = command {
         match amendment {

@@ -17,8 +17,7 @@ use crate::tls::identity::cluster_from_hex;
 
 /// File name of the founding plan, in the founding node's data directory.
 const FILE: &str = "founding.json";
-/// Name of the file with the plan's feature level. The level is not in the plan, because releases up to 0.3.0 refuse a
-/// plan with an unknown field. Those releases ignore this file and start the cluster at feature level 1.
+/// Name of the file with the plan's feature level. The `init` of releases up to 0.3.0 wrote none, which means level 1.
 const LEVEL_FILE: &str = "founding-level.json";
 const LEVEL_FILE_VERSION: u32 = 1;
 /// The feature level to assume if the founding plan has no level file.

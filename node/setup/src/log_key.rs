@@ -2,8 +2,7 @@
 //! `log.key.sha256`.
 //!
 //! Invariant: a new key is never stored with the checksum of an old key. Any 64 hexadecimal digits are a valid key, so
-//! only the checksum detects damage. The checksum has its own file, because releases up to 0.3.0 must still read
-//! `log.key`.
+//! only the checksum detects damage.
 
 use std::io;
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! The sites of a new cluster's nodes. `rakit init` and `rakit restore` store them on the node with the lowest id.
 //!
-//! Invariant: that node writes them to the log once, and then removes the file. Releases up to 0.4.0 ignore it.
+//! Invariant: that node writes them to the log once, and then removes the file.
 
 use std::collections::BTreeMap;
 use std::io;

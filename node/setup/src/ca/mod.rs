@@ -149,8 +149,7 @@ impl Authority {
         hosts: &[String],
     ) -> Result<(CertificateParams, CertificateParams), Failure> {
         let uri = node.to_string().try_into()?;
-        // If the CA has name constraints, omit the hosts from the peer certificate. Peers do not need them. Releases
-        // before 0.3.0 would also refuse the certificate if their copy of `ca.pem` did not permit one of the hosts.
+        // If the CA has name constraints, omit the hosts from the peer certificate. Peers do not need them.
         let peer_hosts = if self.is_constrained() { &[] } else { hosts };
         let mut peer = leaf(&format!("rakit node {}", node.node.0), peer_hosts)?;
         peer.subject_alt_names.push(SanType::URI(uri));
