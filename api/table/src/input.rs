@@ -77,7 +77,7 @@ impl Input {
             facts: Vec::new(),
         };
         input.packed = input.start()?.starts_with(GZIP);
-        input.encoding = input.unmarked_encoding()?;
+        input.encoding = input.detect_encoding()?;
         Ok(input)
     }
 
@@ -92,9 +92,9 @@ impl Input {
         Ok(start)
     }
 
-    /// The encoding to assume if the text has no byte order mark. This reads the whole file, so it also detects a broken
-    /// archive or a file above the size limit.
-    fn unmarked_encoding(&self) -> io::Result<&'static Encoding> {
+    /// Detects the text encoding. This reads the whole file, so it also detects a broken archive or a file above the
+    /// size limit.
+    fn detect_encoding(&self) -> io::Result<&'static Encoding> {
         let mut reader = BufReader::new(self.bytes().take(self.bytes_max.saturating_add(1)));
         let (mut chunk, mut multibyte) = (Vec::new(), false);
         while reader.by_ref().take(CHUNK_BYTES).read_to_end(&mut chunk)? > 0 {
@@ -108,7 +108,11 @@ impl Input {
         if reader.get_ref().limit() == 0 {
             return Err(too_large(self.bytes_max));
         }
-        Ok(match self.start()?.as_slice() {
+        let start = self.start()?;
+        if let Some((encoding, _)) = Encoding::for_bom(&start) {
+            return Ok(encoding);
+        }
+        Ok(match start.as_slice() {
             [1..=127, 0, 1..=127, 0, ..] => UTF_16LE,
             [0, 1..=127, 0, 1..=127, ..] => UTF_16BE,
             // Also if the file is only partly valid: bad bytes become U+FFFD and are refused in names.
@@ -120,7 +124,7 @@ impl Input {
     /// The content as UTF-8, without a byte order mark.
     pub fn text(&self) -> BufReader<Box<dyn Read + Send>> {
         let mut decoder = DecodeReaderBytesBuilder::new();
-        BufReader::new(Box::new(decoder.encoding(Some(self.encoding)).bom_override(true).build(self.bytes())))
+        BufReader::new(Box::new(decoder.encoding(Some(self.encoding)).build(self.bytes())))
     }
 
     /// Turns a workbook or a JSON list into lines of text. Text stays as it is.

@@ -146,6 +146,7 @@ fn error_for_a_faulty_file_names_the_cause() {
         (b"kode,nama,suraa\n".to_vec(), "line 1: column \"suraa\" is unknown; write \"suara\""),
         (b"kode,nama,Nama\n".to_vec(), "line 1: column \"Nama\" appears twice"),
         (b" \n".to_vec(), "is empty"),
+        (b"\xff\xfe".to_vec(), "is empty"),
         (b"\x89PNG\0\0\0\x0dIHDR".to_vec(), "is not a table"),
         (b"%PDF-1.7".to_vec(), "this is a PDF"),
         (b"\x1f\x8b\x08\0".to_vec(), "cannot be read"),
