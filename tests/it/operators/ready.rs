@@ -27,6 +27,7 @@ async fn open_checks(cluster: &Cluster) -> (String, String) {
 async fn readiness_check_names_each_missing_step() {
     let mut scanner = Clamd::start().await.unwrap();
     let cluster = Cluster::alone(&std::env::temp_dir(), vec![scanner.setting()]).await;
+    cluster.healthy(0, "/readyz").await;
     assert_eq!(
         open_checks(&cluster).await.0,
         "election failed, accounts unchecked, sign-ins unchecked, rehearsal warning, backup warning, survival warning"
