@@ -53,6 +53,7 @@ impl Publisher {
             let publisher = Arc::clone(&self);
             // The first round has no time limit, because the node becomes ready only after one complete round.
             let whole = !self.ready();
+            let was_withheld = self.queries.withheld();
             // Rendering reads the disk and compresses, so it runs on a blocking thread.
             let round = tokio::task::spawn_blocking(move || {
                 publisher.round_while(&mut || whole || began.elapsed() < ROUND_MAX)
@@ -64,7 +65,7 @@ impl Publisher {
             };
             // Do not warn while the node refuses to serve its state: the readiness check already reports that
             // condition.
-            if let Some(error) = failed.filter(|_| !self.queries.withheld()) {
+            if let Some(error) = failed.filter(|_| !was_withheld && !self.queries.withheld()) {
                 tracing::warn!(error, "cannot refresh cached pages");
             }
             // The pause grows with the round's duration, except after the first round. That round is long, and a long
