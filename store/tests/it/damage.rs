@@ -196,12 +196,11 @@ fn may_be_harmless(kind: &str, damage: Damage) -> bool {
         // A crash can tear the last record of a RocksDB manifest. The node then falls back on the previous state or on
         // the log.
         "log/MANIFEST" | "state/MANIFEST" => matches!(damage, Damage::CutTail | Damage::Cut(700)),
-        // A segment may be purged, and has unused space. The tests in `segments` require that damage to a group is found.
-        "segments/log" => true,
-        // Any damage to these files may be harmless. RocksDB never reads `OPTIONS` and `IDENTITY`, the
-        // write-ahead logs are empty, a spare has no content, and the store removes a snapshot with a damaged manifest when it opens.
+        // Any damage to these files may be harmless. RocksDB never reads `OPTIONS` and `IDENTITY`, its write-ahead logs
+        // are empty, and the store removes a snapshot with a damaged manifest when it opens. A segment may be purged or
+        // spare, and has unused space; the tests in `segments` require that damage to a group is found.
         "log/OPTIONS" | "state/OPTIONS" | "log/IDENTITY" | "state/IDENTITY" | "state/wal" | "log/wal"
-        | "segments/spare" | "snapshot/wal" | "snapshot/MANIFEST" => true,
+        | "segments/log" | "segments/spare" | "snapshot/wal" | "snapshot/MANIFEST" => true,
         _ => false,
     }
 }
