@@ -24,7 +24,6 @@ use tower::Service;
 use super::body::{DiscardLimit, ResponseBody};
 use super::conditions::{IfMatch, has_one_valid_host};
 use super::handshakes::Handshakes;
-use super::keep_alive::KeepAliveHandle;
 use super::ready::{self, FastPathExit};
 use super::stream::{Activity, TimeoutStream};
 use super::{Accept, BoxError, Counters, HttpStream, Limits, Protocol, Proxies, Ready, RequestBody};
@@ -42,8 +41,6 @@ pub(super) struct ListenerState<S> {
     pub(super) service: S,
     pub(super) limits: Limits,
     pub(super) ready: Option<Arc<dyn Ready>>,
-    /// The event loop for busy keep-alive connections.
-    pub(super) keep_alive: Option<KeepAliveHandle>,
     pub(super) proxies: Proxies,
     pub(super) counters: Arc<Counters>,
     /// Handshake slots; `None` on a cleartext listener.
@@ -72,8 +69,7 @@ pub(super) async fn serve<S, B>(
     };
     let HttpStream { mut stream, protocol, mut peer } = accepted;
     if let Some(ready) = shared.ready.as_deref().filter(|_| protocol == Protocol::Http1) {
-        let keep_alive = shared.keep_alive.as_ref();
-        match ready::serve(stream, ready, keep_alive, &shared.limits, &shared.counters, &mut stopping).await {
+        match ready::serve(stream, ready, &shared.limits, &shared.counters, &mut stopping).await {
             FastPathExit::Ended => return,
             FastPathExit::Other(rewound) => stream = Box::new(rewound),
         }

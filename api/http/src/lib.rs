@@ -9,8 +9,7 @@
 //! 1. `server` accepts it, within the total and per-address limits.
 //! 2. `connection` reads the PROXY header (`proxies`) and runs the TLS handshake (`handshakes`, `accept`).
 //! 3. On HTTP/1, `ready` serves prepared responses if the listener has any. This is the fast path; the module explains
-//!    why it exists. It sends large bodies from memory with `sendfile` (`memfd`, `writing`). Busy cleartext connections
-//!    share one epoll loop (`keep_alive`, `turn`).
+//!    why it exists. It sends large bodies from memory with `sendfile` (`memfd`, `writing`).
 //! 4. At the first request without a prepared response, hyper takes over for the rest of the connection and calls the
 //!    router. `stream` and `body` add the timeouts that hyper lacks.
 #![forbid(unsafe_code)]
@@ -22,7 +21,6 @@ mod conditions;
 mod connection;
 mod counters;
 mod handshakes;
-mod keep_alive;
 pub mod limits;
 mod memfd;
 mod pacer;
@@ -35,7 +33,6 @@ mod server;
 mod stream;
 mod tasks;
 mod threads;
-mod turn;
 mod writing;
 
 #[cfg(test)]

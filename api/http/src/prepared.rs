@@ -1,5 +1,4 @@
-//! Finds the prepared response for a request. Both a connection's task (`ready`) and the event loop (`turn`) use this
-//! module.
+//! Finds the prepared response for a request.
 
 use std::mem::MaybeUninit;
 

@@ -18,15 +18,12 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::{Instant, Sleep};
 
-use super::keep_alive::KeepAliveHandle;
 use super::prepared::{BATCH_BYTES_MAX, ParseStep, Ready, parse};
 use super::writing::write;
 use super::{BoxedStream, Counters, Limits, ReadyBody};
 
 /// Buffer space reserved per read; enough for a browser's request.
 const READ_BYTES: usize = 2 * 1024;
-/// After this many responses, a connection moves to the shared event loop.
-pub(super) const BUSY_RESPONSES_MIN: u64 = 16;
 /// Number of timer ticks per idle timeout. A connection that stays quiet for this many ticks in a row is closed.
 /// Counting ticks avoids reading the clock for each response.
 const IDLE_PARTS: u32 = 4;
@@ -41,7 +38,6 @@ pub(super) enum FastPathExit {
 pub(super) async fn serve(
     mut stream: BoxedStream,
     ready: &dyn Ready,
-    keep_alive: Option<&KeepAliveHandle>,
     limits: &Limits,
     counters: &Counters,
     stopping: &mut watch::Receiver<bool>,
@@ -56,8 +52,6 @@ pub(super) async fn serve(
     let mut timeouts = ReadTimeouts { interrupts, idle_part, header_timeout, idle_checks: 0, begun: None };
     // True until the first response.
     let mut fresh = true;
-    // Counts the responses that this task has sent. It is reset when the shared event loop returns the connection.
-    let mut task_responses = 0;
     loop {
         let (ending, body, answers) = io.answer(ready);
         if answers > 0 {
@@ -68,7 +62,6 @@ pub(super) async fn serve(
             io.out.clear();
             timeouts.renew();
             fresh = false;
-            task_responses += answers;
         }
         match ending {
             BatchEnd::Full => continue,
@@ -77,19 +70,6 @@ pub(super) async fn serve(
                 return FastPathExit::Other(ReplayStream { read: io.read, stream });
             }
             BatchEnd::Partial => {}
-        }
-        if let Some(handle) =
-            keep_alive.filter(|_| task_responses >= BUSY_RESPONSES_MIN && io.read.is_empty())
-        {
-            let Ok((returned, pending)) = handle.lend(stream).await else { return FastPathExit::Ended };
-            (stream, task_responses) = (returned, 0);
-            io.read.extend_from_slice(&pending.read);
-            if write(&mut stream, &pending.unsent, pending.body.as_ref(), limits.write_timeout).await.is_err()
-            {
-                return FastPathExit::Ended;
-            }
-            timeouts.renew();
-            continue;
         }
         match timeouts.wait(&mut stream, &mut io.read).await {
             InputEvent::Bytes => {}

@@ -17,7 +17,6 @@ use tower::Service;
 
 use super::connection::{self, ListenerState};
 use super::handshakes::Handshakes;
-use super::keep_alive::{IDLE_CHECK_INTERVAL, KeepAliveHandle};
 use super::per_address::{AddressCounters, per_address_limit};
 use super::{Accept, BoxError, Counters, Limits, Proxies, Ready, RequestBody};
 
@@ -78,14 +77,11 @@ impl Server {
         let by_address = AddressCounters::default();
         let (stopping, _) = watch::channel(false);
         let mut connections = JoinSet::new();
-        let keep_alive =
-            ready.as_ref().and_then(|ready| spawn_event_loop(ready, &counters, &stopping, &mut connections));
         let shared = Arc::new(ListenerState {
             accept,
             service,
             limits,
             ready,
-            keep_alive,
             proxies,
             counters: Arc::clone(&counters),
             handshakes,
@@ -137,21 +133,6 @@ impl Server {
         }
         Ok(())
     }
-}
-
-/// Starts the event loop for busy connections. If that fails, they stay on their own tasks.
-fn spawn_event_loop(
-    ready: &Arc<dyn Ready>,
-    counters: &Arc<Counters>,
-    stopping: &watch::Sender<bool>,
-    tasks: &mut JoinSet<()>,
-) -> Option<KeepAliveHandle> {
-    let (handle, event_loop) =
-        KeepAliveHandle::new(Arc::clone(ready), Arc::clone(counters), IDLE_CHECK_INTERVAL)
-            .inspect_err(|error| tracing::warn!(%error, "cannot start the keep-alive event loop"))
-            .ok()?;
-    tasks.spawn(event_loop.run(stopping.subscribe()));
-    Some(handle)
 }
 
 /// A guard that counts a connection as open. Dropping it counts the connection as closed, even if the task was aborted.
