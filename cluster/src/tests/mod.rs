@@ -13,6 +13,7 @@ mod harness;
 mod identity;
 mod levels;
 mod members;
+mod network;
 mod rolled_back;
 mod sites;
 mod snapshots;
