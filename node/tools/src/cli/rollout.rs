@@ -14,17 +14,16 @@ use node_setup::failure::Failure;
 use node_setup::messages::print_error;
 use node_setup::text;
 use serde_json::{Value, json};
-use tally::{LEVEL_FLOOR, LEVEL_NEWEST, Levels};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::poller::{IgnoredConditions, NodePoller, SiteReport, Survey, current_conditions, messages};
+use crate::rollout::levels::{OWN_RELEASE, floor_of, refuse_below_floor, refuse_below_level};
 use crate::rollout::messages::halt_reason;
 use crate::rollout::{
     self, Addresses, Goal, Lock, Remote, Restarter, Rollout, RolloutError, RolloutOutcome, RolloutTiming,
     StateFile,
 };
 
-const OWN_RELEASE: &str = env!("CARGO_PKG_VERSION");
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// After a pause longer than this, a rollout of settings or certificates needs `--resume` to continue. The operator may
 /// want to roll out a newer change instead, and resuming skips the finished nodes.
@@ -224,58 +223,6 @@ fn target_release(arguments: &Arguments) -> String {
     arguments.release.clone().unwrap_or_else(|| OWN_RELEASE.to_owned())
 }
 
-/// Refuses a cluster in which a node of this release would not serve: one with a member older than the previous release,
-/// or one whose feature level is below the floor.
-fn refuse_below_floor(survey: &Survey, goal: &str, floor: u32) -> Result<(), Failure> {
-    if let Some(old) = survey.reports().find(|report| report.levels.newest < LEVEL_FLOOR) {
-        let id = old.node.0;
-        let release = &old.release;
-        return Err(Failure::precondition(text!(
-            "simpul {id} menjalankan rilis {release}; perbarui melalui 0.5.0, atau hentikan semua simpul dahulu; tidak ada simpul yang disentuh",
-            "node {id} runs release {release}; upgrade through 0.5.0, or stop all nodes first; no node was touched"
-        )));
-    }
-    let level = survey.level();
-    if (1..floor).contains(&level) {
-        return Err(Failure::precondition(text!(
-            "rilis {goal} melayani mulai tingkat fitur {floor}, dan klaster ini di tingkat {level}; jalankan `rakit level raise --all` dahulu; tidak ada simpul yang disentuh",
-            "release {goal} serves from feature level {floor}, and this cluster is at {level}; run `rakit level raise --all` first; no node was touched"
-        )));
-    }
-    Ok(())
-}
-
-/// The lowest level that `release` serves, if it is this release or a later one. A later one serves only from this
-/// release's newest level on.
-fn floor_of(release: &str) -> Option<u32> {
-    let series = |release: &str| {
-        let mut numbers = release.split('.').map(str::parse::<u32>);
-        Some((numbers.next()?.ok()?, numbers.next()?.ok()?))
-    };
-    match series(release)?.cmp(&series(OWN_RELEASE)?) {
-        std::cmp::Ordering::Less => None,
-        std::cmp::Ordering::Equal => Some(LEVEL_FLOOR),
-        std::cmp::Ordering::Greater => Some(LEVEL_NEWEST),
-    }
-}
-
-/// Refuses a release that does not support the active feature level. The command knows the supported levels only for
-/// its own release and for the releases that the nodes ran before the last rollout. Any other release is accepted.
-fn refuse_below_level(release: &str, file: &StateFile, level: u32) -> Result<(), Failure> {
-    let known = if release == OWN_RELEASE {
-        Some(Levels::KNOWN)
-    } else {
-        file.last()?.and_then(|last| last.levels_of(release))
-    };
-    if known.is_none_or(|levels| levels.has(level)) {
-        return Ok(());
-    }
-    Err(Failure::precondition(text!(
-        "rilis {release} tidak mengenal tingkat {level} yang berlaku; tidak ada simpul yang disentuh",
-        "release {release} does not know level {level}, which is in force; no node was touched"
-    )))
-}
-
 fn rollback(saved: &Rollout, level: u32) -> Result<Rollout, Failure> {
     match saved.goal {
         // The saved rollout is itself a rollback. If it cannot continue, advise the operator to start a new rollout.
@@ -404,20 +351,7 @@ fn show(rollout: &Rollout, survey: &Survey, output: &Output) {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
-
     use super::*;
-
-    #[test]
-    fn rollout_to_this_release_refuses_a_member_older_than_the_previous_release() {
-        let samples = include_str!("../../../../api/contract/src/conditions/samples.json");
-        let mut status = serde_json::from_str::<Value>(samples).unwrap()["healthy"].take();
-        status["level"] = json!(LEVEL_FLOOR - 1);
-        status["nodes"][0]["levels"]["newest"] = json!(LEVEL_FLOOR - 1);
-        let survey = Survey::new(&[serde_json::from_value(status).unwrap()], &BTreeMap::new(), "");
-        let refusal = refuse_below_floor(&survey, OWN_RELEASE, LEVEL_FLOOR).unwrap_err().text;
-        assert!(refusal.contains(&text!("melalui 0.5.0", "upgrade through 0.5.0")), "{refusal}");
-    }
 
     #[test]
     fn ignored_sighup_is_detected_from_process_status() {

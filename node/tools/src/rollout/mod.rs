@@ -7,6 +7,7 @@
 //! nodes.
 
 mod driver;
+pub mod levels;
 mod lock;
 pub mod messages;
 mod plan;
