@@ -1,4 +1,5 @@
-//! The leader removes expired sessions, so that daily logins do not fill the state.
+//! The leader removes expired sessions, so that daily logins do not fill the state, and the practice forms when the
+//! poll day begins.
 //!
 //! Invariant: a valid session is never removed, because every node rechecks the expiry against the time in the Raft
 //! log. Each round scans a bounded number of rows. A leader change only restarts the scan.
@@ -7,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use store::Engine;
+use tally::amendment::Amendment;
 use tally::command::{Command, EXPIRED_SESSIONS_MAX};
 use tally::ids::SessionId;
 use tally::query::StateQueries as _;
@@ -19,14 +21,29 @@ use crate::runtime;
 const ROUND: Duration = Duration::from_secs(5);
 /// Sessions per scan. With one scan per `ROUND`, a million sessions take about an hour and a half.
 const SCAN_SESSIONS_MAX: usize = EXPIRED_SESSIONS_MAX;
+/// The public reason for the end of a rehearsal.
+const POLL_DAY: &str = "Hari pemungutan suara";
 
 pub(crate) fn spawn<E: Engine>(node: Arc<LocalNode<E>>, proposals: Arc<Proposals<E>>) {
     runtime::supervise("sweeper", (node, proposals), |(node, proposals)| async move {
         let mut after = None;
         while node.pause(ROUND).await {
+            open_count(&node, &proposals).await;
             after = if node.is_leader() { sweep_sessions(&node, &proposals, after).await } else { None };
         }
     });
+}
+
+/// Ends the rehearsal if the poll day has begun. After a failure, the next round goes on.
+async fn open_count<E: Engine>(node: &LocalNode<E>, proposals: &Proposals<E>) {
+    let is_due =
+        || node.view().ledger().is_ok_and(|ledger| ledger.master_data.is_count_opening(ledger.log_time));
+    while node.is_leader() && is_due() {
+        let end = Command::Amend { amendment: Amendment::EndRehearsal, reason: POLL_DAY.to_owned() };
+        if let Err(error) = proposals.system(end).await {
+            return tracing::warn!(%error, "practice forms could not be removed for the poll day; retrying");
+        }
+    }
 }
 
 /// Scans the sessions after `after`, and returns where to continue.

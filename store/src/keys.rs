@@ -94,6 +94,12 @@ const SITES: u8 = 0x2d;
 const RESENT: u8 = 0x2e;
 const ORGANISER: u8 = 0x2f;
 const PROFILES: u8 = 0x30;
+/// These key families are used from feature level 11 on.
+const PAST_REGION: u8 = 0x31;
+const PAST_STATION: u8 = 0x32;
+const REMOVED: u8 = 0x33;
+const CONFIRMERS: u8 = 0x34;
+const CONFIRMATION: u8 = 0x35;
 
 /// The length in bytes of the keys in a key family. `None` for user name keys, whose length varies.
 const fn length(family: u8) -> Option<usize> {
@@ -102,7 +108,9 @@ const fn length(family: u8) -> Option<usize> {
     match family {
         LEDGER | LOG | SIGNATURES | STORAGE | SITES | ORGANISER => Some(1),
         REGION | LOG_NODE => Some(1 + REGION_CODE),
-        STATION | ACCOUNT | REQUEST_QUEUE | EPOCH | NODE | RESENT => Some(1 + CODE),
+        STATION | ACCOUNT | REQUEST_QUEUE | EPOCH | NODE | RESENT | REMOVED => Some(1 + CODE),
+        PAST_REGION => Some(1 + REGION_CODE + 4),
+        PAST_STATION => Some(1 + CODE + 4),
         CONTEST | SEAT_PLAN | PROFILES => Some(1 + CONTEST_ID_BYTES_MAX),
         SESSION | IMPORT => Some(1 + 16),
         TALLY | COMPLAINTS | SET_ASIDE => Some(1 + CONTEST_ID_BYTES_MAX + CODE),
@@ -110,7 +118,8 @@ const fn length(family: u8) -> Option<usize> {
         AGGREGATE | NEIGHBOURHOOD | EARLIER_RESULT => Some(1 + CONTEST_ID_BYTES_MAX + REGION_CODE),
         AMENDMENT => Some(1 + 1 + CONTEST_ID_BYTES_MAX + CODE + 2),
         AUDIT => Some(1 + CODE + 2 + 4),
-        CHANGE => Some(1 + CODE + 2),
+        CHANGE | CONFIRMERS => Some(1 + CODE + 2),
+        CONFIRMATION => Some(1 + 16 + 2),
         REQUEST => Some(1 + CODE + 16),
         ATTACHMENT => Some(1 + 32),
         _ => None,
@@ -234,6 +243,15 @@ pub(crate) fn row(key: &RowKey) -> Vec<u8> {
         RowKey::Sites => Key::of(SITES),
         RowKey::Organiser => Key::of(ORGANISER),
         RowKey::Profiles(contest) => Key::of(PROFILES).with(contest.bytes()),
+        RowKey::PastRegion(code, closing) => Key::of(PAST_REGION).region(*code).with(&closing.to_be_bytes()),
+        RowKey::PastStation(code, closing) => {
+            Key::of(PAST_STATION).number(code.number()).with(&closing.to_be_bytes())
+        }
+        RowKey::Confirmers(index, item) => Key::of(CONFIRMERS).number(*index).with(&item.to_be_bytes()),
+        RowKey::Confirmation(import, index, item) => {
+            Key::of(CONFIRMATION).with(&import.0).number(*index).with(&item.to_be_bytes())
+        }
+        RowKey::Removed(number) => Key::of(REMOVED).number(*number),
         RowKey::Import(import, index) => Key::of(IMPORT).with(&import.0).number(*index),
         RowKey::Node(node) => Key::of(NODE).number(node.0),
         RowKey::Complaint(contest, station, number) => {
@@ -323,6 +341,13 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
         SITES => RowKey::Sites,
         ORGANISER => RowKey::Organiser,
         PROFILES => RowKey::Profiles(parts.contest()?),
+        PAST_REGION => RowKey::PastRegion(parts.region()?, u32::from_be_bytes(parts.take()?)),
+        PAST_STATION => RowKey::PastStation(parts.station()?, u32::from_be_bytes(parts.take()?)),
+        REMOVED => RowKey::Removed(parts.number()?),
+        CONFIRMERS => RowKey::Confirmers(parts.number()?, u16::from_be_bytes(parts.take()?)),
+        CONFIRMATION => {
+            RowKey::Confirmation(ImportId(parts.take()?), parts.number()?, u16::from_be_bytes(parts.take()?))
+        }
         IMPORT => RowKey::Import(ImportId(parts.take()?), parts.number()?),
         NODE => RowKey::Node(NodeId(parts.number()?)),
         COMPLAINT => RowKey::Complaint(parts.contest()?, parts.station()?, u32::from_be_bytes(parts.take()?)),
@@ -395,6 +420,11 @@ mod tests {
             RowKey::Resent(2),
             RowKey::Organiser,
             RowKey::Profiles(contest),
+            RowKey::PastRegion(region, 1),
+            RowKey::PastStation(station, 1),
+            RowKey::Removed(0),
+            RowKey::Confirmers(1, 2),
+            RowKey::Confirmation(ImportId([1; 8]), 1, 2),
         ]
     }
 

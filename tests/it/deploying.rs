@@ -176,10 +176,14 @@ async fn typed(pages: &str) {
     typed_on("desk", pages).await;
 }
 
-/// Runs the parts of `docs/start/first-election.md`. The tests' own page has the parts that begin with a dot.
+/// Runs the parts of `docs/start/first-election.md`. The tests' own page has the parts that begin with a dot, and
+/// `next-election.md` those that begin with a plus.
 async fn first_election(parts: &str) {
-    let page = |part: &str| {
-        if part.starts_with('.') { format!("election{part}") } else { format!("first-election.{part}") }
+    let page = |part: &str| match part.split_at(1) {
+        (".", own) => format!("election.{own}"),
+        ("+", "") => "next-election".to_owned(),
+        ("+", next) => format!("next-election.{next}"),
+        _ => format!("first-election.{part}"),
     };
     let pages: Vec<String> = parts.split(' ').map(page).collect();
     typed_on("node-1", &format!("election-hosts,first-election,{}", pages.join(","))).await;
@@ -201,16 +205,17 @@ async fn runbooks_work_for_first_cluster_and_election_day() {
 #[ignore = "needs root and systemd"]
 async fn runbooks_work_for_a_first_election_that_grows_to_three_machines() {
     first_election(
-        "one deploy .office setup .rehearsal ready open .opened keys .count close .archived grow .failover",
+        "one deploy .office setup .rehearsal ready .week .opened keys .count close .archived grow .failover",
     )
     .await;
 }
 
 #[tokio::test]
 #[ignore = "needs root and systemd"]
-async fn runbooks_work_for_a_first_election_a_week_after_its_rehearsal() {
+async fn runbooks_work_for_a_first_election_its_re_vote_and_the_next_election() {
     first_election(
-        "three deploy .office setup .rehearsal .week ready open .opened keys .count close .archived",
+        "three deploy .office setup .rehearsal .week ready .opened keys .count close .archived \
+         .decided + +revote .practised .week .revoted +archive +next .week .finished",
     )
     .await;
 }

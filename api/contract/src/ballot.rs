@@ -9,6 +9,9 @@ use tally::contest;
 
 use crate::dto::contests;
 
+/// The label of the box for votes that name a party and none of its candidates.
+pub const OWN_BOX: &str = "suara partai saja";
+
 /// The data printed on the ballot for an option.
 pub trait BallotOption {
     /// The option's number. A party's candidates are numbered within the party, other options across the whole ballot.
@@ -50,6 +53,8 @@ pub struct Choice<'a, O> {
     pub option: &'a O,
     /// The index in the contest's options.
     pub position: usize,
+    /// Whether this is a party's line on a ballot that lists candidates. Its votes are only a part of the party's total.
+    pub is_own_box: bool,
     /// `(party number, Some(candidate number))` for a party's candidate, otherwise `(option number, None)`.
     number: (u32, Option<u32>),
 }
@@ -68,10 +73,22 @@ impl<O: BallotOption> Choice<'_, O> {
         format!("{}. {}", self.number(), self.option.name())
     }
 
-    /// Like [`Self::line`], with the party's name added. For lists that show candidates without a heading per party.
+    /// The name to show beside the votes in this option's box. A party's own box is labelled as such.
+    pub fn box_name(&self) -> String {
+        let name = self.option.name();
+        if self.is_own_box { format!("{name} ({OWN_BOX})") } else { name.to_owned() }
+    }
+
+    /// The number and [`Self::box_name`], with a candidate's party. For lists that have no heading per party.
     pub fn line_with_party(&self) -> String {
         let party = self.option.party().filter(|party| *party != self.option.name());
-        party.map_or_else(|| self.line(), |party| format!("{} ({party})", self.line()))
+        let party = party.map(|party| format!(" ({party})")).unwrap_or_default();
+        format!("{}. {}{party}", self.number(), self.box_name())
+    }
+
+    /// The heading of a party's total; `None` unless this is the party's own box.
+    pub fn total_line(&self) -> Option<String> {
+        self.is_own_box.then(|| format!("{} (jumlah suara partai dan calon)", self.line()))
     }
 }
 
@@ -84,9 +101,12 @@ pub fn ballot<O: BallotOption>(options: &[O]) -> Vec<Choice<'_, O>> {
         let party = party.and_then(|party| parties.get(party));
         party.map_or((option.order(), None), |party| (*party, Some(option.order())))
     };
-    let numbered = options.iter().enumerate();
-    let mut choices: Vec<Choice<'_, O>> =
-        numbered.map(|(position, option)| Choice { option, position, number: number(option) }).collect();
+    let has_lists = options.iter().any(|option| number(option).1.is_some());
+    let choices = options.iter().enumerate().map(|(position, option)| {
+        let is_own_box = has_lists && option.party() == Some(option.name());
+        Choice { option, position, is_own_box, number: number(option) }
+    });
+    let mut choices: Vec<Choice<'_, O>> = choices.collect();
     choices.sort_by_key(|choice| choice.number);
     choices
 }
@@ -110,7 +130,15 @@ mod tests {
             option("Cici", 2, Some("Satu")),
         ];
         let lines: Vec<String> = ballot(&options).iter().map(Choice::line_with_party).collect();
-        assert_eq!(lines, ["1. Satu", "1.1. Ani (Satu)", "1.2. Cici (Satu)", "2. Dua", "2.1. Budi (Dua)"]);
+        let (one, two) = ("1. Satu (suara partai saja)", "2. Dua (suara partai saja)");
+        assert_eq!(lines, [one, "1.1. Ani (Satu)", "1.2. Cici (Satu)", two, "2.1. Budi (Dua)"]);
+    }
+
+    #[test]
+    fn party_has_no_own_box_on_a_ballot_without_candidates() {
+        let options = [option("Satu", 1, Some("Satu"))];
+        let choice = &ballot(&options)[0];
+        assert_eq!((choice.line_with_party(), choice.total_line()), ("1. Satu".to_owned(), None));
     }
 
     #[test]

@@ -47,13 +47,15 @@ const COLORS: [&str; 12] = [
     "#8A7B9E", "#9A9A5A", "#7D8B94",
 ];
 /// Separators between the names of a candidate and the running mate.
-const SEPARATORS: [&str; 7] = [" - ", " \u{2013} ", " \u{2014} ", " / ", " & ", " dan ", " DAN "];
+pub const SEPARATORS: [&str; 7] = [" - ", " \u{2013} ", " \u{2014} ", " / ", " & ", " dan ", " DAN "];
 /// Titles and ranks that are written without a dot.
 const TITLES: &str = "akbp brigjen dr dra drs haji hajjah hj ir irjen jenderal kapten kh kolonel kombes komjen laksamana letjen letkol \
     letnan marsekal mayjen mayor pol polisi prof purn tni";
 /// Words that begin many people's names. A short name that starts with one of them also includes the next word.
-const COMMON_PREFIXES: &str =
-    "abdul andi i ida la mochamad mohamad mohammad muhamad muhammad ni ode siti sri teuku";
+const COMMON_PREFIXES: &str = "abdul andi baiq cut i ida la lalu mochamad mohamad mohammad muhamad muhammad ni ode raden siti sri \
+    tengku teuku wa";
+/// Abbreviations of four letters or more that stand before a name.
+const ABBREVIATIONS: &str = "brigjend letjend mayjend moch mochd mohd much muhd ustad ustadz";
 
 /// How pages show an option.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -149,6 +151,11 @@ fn color(option: &ContestOption) -> String {
         .to_owned()
 }
 
+/// Whether a name joins a candidate and a running mate.
+pub fn is_pair(name: &str) -> bool {
+    SEPARATORS.iter().any(|separator| name.contains(separator))
+}
+
 fn people_name(name: &str) -> String {
     match SEPARATORS.iter().find_map(|separator| name.split_once(separator)) {
         Some((head, deputy)) => match (first_name(head), first_name(deputy)) {
@@ -158,12 +165,31 @@ fn people_name(name: &str) -> String {
         // Return no short name, because this may be two people joined by an unknown separator. Shortening drops
         // academic degrees by cutting at the first comma, so it could drop the second person too.
         None if name.contains(['-', '/', '&', '\u{2013}']) => String::new(),
-        None => without_titles(name).collect::<Vec<_>>().join(" "),
+        None => without_titles(&without_stray_dot(name)).collect::<Vec<_>>().join(" "),
     }
 }
 
 fn is_among(words: &str, word: &str) -> bool {
     words.split(' ').any(|known| known.eq_ignore_ascii_case(word))
+}
+
+/// Removes the dot of `Cendana. SY`, where a whole name stands before initials.
+fn without_stray_dot(person: &str) -> String {
+    let person = person.split(',').next().unwrap_or_default();
+    let is_initials = |word: &str| {
+        let has_vowel = word.contains(['A', 'E', 'I', 'O', 'U']);
+        let length = word.chars().count();
+        !word.contains(char::is_lowercase) && (length < 3 || length == 3 && !has_vowel)
+    };
+    let is_name =
+        |word: &str| word.chars().count() > 3 && !is_among(TITLES, word) && !is_among(ABBREVIATIONS, word);
+    for (dot, _) in person.match_indices('.') {
+        let (before, after) = (&person[..dot], &person[dot + 1..]);
+        if before.rsplit([' ', '.']).next().is_some_and(is_name) && after.split([' ', '.']).all(is_initials) {
+            return format!("{before} {after}");
+        }
+    }
+    person.to_owned()
 }
 
 /// Returns the words of a name, without titles and initials. Drops everything after the first comma, where academic
@@ -175,7 +201,7 @@ fn without_titles(person: &str) -> impl Iterator<Item = &str> {
 
 fn first_name(person: &str) -> String {
     // Add a space after each dot, because a title may be joined to the name. An initial may have no dot at all.
-    let person = person.replace('.', ". ");
+    let person = without_stray_dot(person).replace('.', ". ");
     let words =
         || without_titles(&person).filter(|word| word.chars().count() > 1 || is_among(COMMON_PREFIXES, word));
     let prefixes = words().take_while(|word| is_among(COMMON_PREFIXES, word)).count();
@@ -223,6 +249,16 @@ mod tests {
             "Dedi-Eka",
         ];
         assert_eq!(short(&pairs, false), expected);
+    }
+
+    #[test]
+    fn short_name_is_neither_initials_nor_an_honorific() {
+        let pairs = [
+            "H. Cendana. SY - Damar.M.S., S.H.",
+            "Lalu Gaharu - Lalu Kenari",
+            "MOCH. ALI - Prof. AB Meranti",
+        ];
+        assert_eq!(short(&pairs, false), ["Cendana-Damar", "Lalu Gaharu-Lalu Kenari", "ALI-AB"]);
     }
 
     #[test]

@@ -160,5 +160,5 @@ pub const LEADER_AGE_MS_MAX: i64 = 10_000;
 /// Default number of complaints allowed per address in a ten-minute window.
 pub const COMPLAINTS_PER_ADDRESS_MAX: u32 = 5;
 
-/// Maximum stations in a workbook: the 1,048,576 rows of a sheet, minus the headings. All of Indonesia fits.
-pub const WORKBOOK_STATIONS_MAX: u64 = 1_048_573;
+/// Maximum stations in a workbook: the 1,048,576 rows of a sheet, minus headings and totals. All of Indonesia fits.
+pub const WORKBOOK_STATIONS_MAX: u64 = 1_048_571;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use api_contract::dto::master::AccountEntry;
 use api_contract::limits::PASSWORD_BYTES_MAX;
 use api_contract::words;
-use table::{Column, Fault, Row, Shape};
+use table::{Column, Fault, Position, Row, Shape};
 use tally::account::{Role, Scope, username_allowed};
 use texts::text;
 
@@ -54,15 +54,15 @@ impl AccountRow {
 pub struct AccountList {
     /// In the order of the file.
     pub rows: Vec<AccountRow>,
-    /// For each username, its position in `rows` and its line in the file.
-    positions: BTreeMap<Box<str>, (usize, u64)>,
+    /// For each username, its position in `rows` and in the file.
+    positions: BTreeMap<Box<str>, (usize, Position)>,
 }
 
 impl AccountList {
     /// A list of accounts that come from no file. Their names must differ.
     pub fn of(rows: Vec<AccountRow>) -> Self {
         let names = rows.iter().map(|row| row.username.as_str().into());
-        let positions = names.zip((0..).map(|position| (position, 0))).collect();
+        let positions = names.zip((0..).map(|position| (position, Position::default()))).collect();
         Self { rows, positions }
     }
 
@@ -72,7 +72,7 @@ impl AccountList {
             Some((position, _)) if self.rows.get(*position) == Some(&account) => {}
             Some((_, line)) => return Err(super::repeated(row, *line)),
             None => {
-                self.positions.insert(account.username.as_str().into(), (self.rows.len(), row.line()));
+                self.positions.insert(account.username.as_str().into(), (self.rows.len(), row.position()));
                 self.rows.push(account);
             }
         }

@@ -12,6 +12,8 @@ pub struct BoxColumn {
     pub heading: String,
     /// The column's name in the data of the 2024 election.
     pub feed_name: String,
+    /// For a party's own box, its heading without the label, as in exports up to release 0.5.0.
+    plain_heading: Option<String>,
 }
 
 /// Number of boxes that precede the vote boxes on a form.
@@ -24,6 +26,7 @@ pub fn boxes(options: &[ContestOption]) -> Vec<BoxColumn> {
         name: name.to_owned(),
         heading: heading.to_owned(),
         feed_name: table::normalised(heading),
+        plain_heading: None,
     };
     let people = |name: &str, heading: &str| {
         [("male", "L"), ("female", "P"), ("total", "J")]
@@ -50,6 +53,7 @@ pub fn boxes(options: &[ContestOption]) -> Vec<BoxColumn> {
         name: format!("votes.{}", choice.option.id),
         heading: choice.line_with_party(),
         feed_name: format!("suara_p{number}"),
+        plain_heading: choice.is_own_box.then(|| choice.line()),
     }));
     boxes.extend([
         single("valid", "Suara sah"),
@@ -59,15 +63,23 @@ pub fn boxes(options: &[ContestOption]) -> Vec<BoxColumn> {
     boxes
 }
 
+/// The columns in which an export gives each party's total. They are no boxes, so an import knows and ignores them.
+pub fn party_totals(options: &[ContestOption]) -> Vec<Column> {
+    let headings = ballot(options).into_iter().filter_map(|choice| choice.total_line());
+    headings.map(|heading| Column { exact: true, ..Column::optional(&[&heading]) }).collect()
+}
+
 /// The columns of a table of forms: the station, then each of [`boxes`]. Only the station and vote columns are
 /// required.
 pub fn shape(options: &[ContestOption]) -> Shape {
     let column = |column: BoxColumn| Column {
         required: column.name.starts_with("votes."),
-        mapped: None,
         counts: true,
-        exact: false,
-        names: vec![column.feed_name, format!("form.{}", column.name), column.name, column.heading],
+        names: [column.feed_name, format!("form.{}", column.name), column.name, column.heading]
+            .into_iter()
+            .chain(column.plain_heading)
+            .collect(),
+        ..Column::optional(&[])
     };
     let station = Column::required(&["kode_tps", "station"]);
     Shape {

@@ -10,7 +10,7 @@ use api_contract::dto::text::numbered_name;
 use api_contract::error::ProblemBody;
 use futures_util::stream::{self, StreamExt as _};
 use serde::Serialize;
-use table::Cause;
+use table::{Cause, Position};
 use tally::region::{Level, RegionCode, StationCode};
 use tally::station::StationKind;
 use tally::units;
@@ -61,8 +61,8 @@ pub struct Comparison {
     /// The first changes, at most `CHANGES_MAX`.
     pub changes: Vec<Change>,
     /// Rows that are not loaded because their parent region is in neither the file nor the cluster, or is dissolved.
-    /// Keyed by line number.
-    pub orphans: BTreeMap<u64, Cause>,
+    /// Keyed by the row's position.
+    pub orphans: BTreeMap<Position, Cause>,
 }
 
 impl Comparison {
@@ -133,8 +133,12 @@ impl Comparison {
         let Some(code) = StationCode::parse(&line.code) else { return };
         let Some(row) = self.register.stations.get_mut(&code) else { return };
         let kind = StationKind::ALL.into_iter().find(|kind| kind.name() == line.kind);
-        let stored =
-            StationRow { line: 0, kind, name: Some(line.name.as_str().into()), registered: line.registered };
+        let stored = StationRow {
+            position: Position::default(),
+            kind,
+            name: Some(line.name.as_str().into()),
+            registered: line.registered,
+        };
         let stored = entry(code, &stored);
         row.kind = row.kind.or(kind);
         row.name = row.name.take().or_else(|| stored.name.as_deref().map(Box::from));
@@ -158,7 +162,7 @@ impl Comparison {
 
     fn remove_orphans(&mut self) {
         let Self { register, stored, dissolved, orphans, .. } = self;
-        let mut has_parent = |known: &BTreeSet<RegionCode>, line: u64, parent: RegionCode| {
+        let mut has_parent = |known: &BTreeSet<RegionCode>, position: Position, parent: RegionCode| {
             let cause = match parent.ancestry().find_map(|above| dissolved.get_key_value(&above)) {
                 Some((region, successor)) => text!(both:
                     "menambah TPS atau wilayah di {region}, yang sudah digabung atau dipindah ke {successor}; hapus baris ini, atau pakai kode yang baru",
@@ -175,17 +179,17 @@ impl Comparison {
                     )
                 }
             };
-            orphans.entry(line).or_insert(cause);
+            orphans.entry(position).or_insert(cause);
             false
         };
         // Codes are ordered by level, so parents come first.
         register.regions.retain(|code, row| {
             let kept = stored.contains(code)
-                || code.parent().is_none_or(|parent| has_parent(stored, row.line, parent));
+                || code.parent().is_none_or(|parent| has_parent(stored, row.position, parent));
             stored.extend(kept.then_some(*code));
             kept
         });
-        register.stations.retain(|code, row| has_parent(stored, row.line, code.village()));
+        register.stations.retain(|code, row| has_parent(stored, row.position, code.village()));
     }
 
     /// The requests that store the differences, in the order in which they must be sent.

@@ -9,7 +9,7 @@ mod comparison;
 pub mod contests;
 pub mod register;
 
-use table::{Column, Fault, Input, Shape, Table};
+use table::{Cause, Column, Fault, Input, Position, Shape, SumCheck, Table};
 use texts::text;
 
 pub use comparison::{Change, Comparison, halves};
@@ -21,7 +21,8 @@ const LIKENESS_COLUMNS_MIN: usize = 3;
 pub fn constituencies_shape() -> Shape {
     let required =
         ["kode_dapil", "jenis_dapil", "nama_dapil", "kode_wilayah"].map(|name| Column::required(&[name]));
-    let optional = ["kursi", "is_pecah"].map(|name| Column::optional(&[name]));
+    let optional =
+        [Column { sum: SumCheck::Warn, ..Column::optional(&["kursi"]) }, Column::optional(&["is_pecah"])];
     Shape { columns: required.into_iter().chain(optional).collect(), skips_sums: true }
 }
 
@@ -76,8 +77,8 @@ pub fn open(input: &Input, shape: &Shape) -> Result<Table, Fault> {
                 "; the file looks most like a table for `rakit import {verb}`"
             ),
             None => text!(both:
-                "; ganti nama kolom; tallies, regions dan stations juga menerima --columns (docs/running/master-data.md)",
-                "; rename the columns; tallies, regions and stations also take --columns (docs/running/master-data.md)"
+                "; ganti nama kolom; setup, tallies, regions dan stations juga menerima --columns (docs/running/master-data.md)",
+                "; rename the columns; setup, tallies, regions and stations also take --columns (docs/running/master-data.md)"
             ),
         };
         fault.cause.indonesian.push_str(&hint.indonesian);
@@ -87,12 +88,13 @@ pub fn open(input: &Input, shape: &Shape) -> Result<Table, Fault> {
 }
 
 /// The error for a row that has the same key as an earlier row, but different values.
-pub fn repeated(row: &table::Row, first_line: u64) -> Fault {
+pub fn repeated(row: &table::Row, first: Position) -> Fault {
+    let Cause { indonesian, english } = first.text();
     row.fault(
         0,
         text!(both:
-            "sudah ada di baris {first_line} dengan isi lain; hapus salah satunya",
-            "is in line {first_line} already, with other values; remove one of them"
+            "sudah ada di {indonesian} dengan isi lain; hapus salah satunya",
+            "is in {english} already, with other values; remove one of them"
         ),
     )
 }

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use table::{Column, Fault, Row, Shape, cell};
+use table::{Column, Fault, Position, Row, Shape, SumCheck, cell};
 use tally::command::NAME_BYTES_MAX;
 use tally::region::{Level, RegionCode, StationCode};
 use tally::station::StationKind;
@@ -26,7 +26,7 @@ pub fn regions_shape() -> Shape {
     let columns = vec![
         Column::required(&["kode", "code", "kode_wilayah"]),
         Column::required(&["nama", "name", "nama_wilayah"]),
-        Column::optional(&["tps_maks", "jumlah_tps"]),
+        Column { sum: SumCheck::Warn, ..Column::optional(&["tps_maks", "jumlah_tps"]) },
         Column::optional(&["tps_ext_awal"]),
         Column::optional(&["tps_ext_akhir"]),
     ];
@@ -39,7 +39,7 @@ pub fn stations_shape() -> Shape {
         Column::required(&["code", "station", "kode_tps", "kode"]),
         Column::optional(&["kind", "jenis"]),
         Column::optional(&["name", "nama_tps", "nama"]),
-        Column::optional(&["registered", "dpt", "jumlah_dpt"]),
+        Column { sum: SumCheck::Stop, ..Column::optional(&["registered", "dpt", "jumlah_dpt"]) },
     ];
     columns.extend(LEVEL_COLUMNS.map(|(_, names)| Column::optional(&names)));
     Shape { columns, skips_sums: true }
@@ -47,7 +47,7 @@ pub fn stations_shape() -> Shape {
 
 #[derive(Debug)]
 pub(crate) struct RegionRow {
-    pub(crate) line: u64,
+    pub(crate) position: Position,
     pub(crate) name: String,
     /// Whether an already stored region is renamed to `name`. False if `name` was taken from a station's row.
     pub(crate) renames: bool,
@@ -55,7 +55,7 @@ pub(crate) struct RegionRow {
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct StationRow {
-    pub(crate) line: u64,
+    pub(crate) position: Position,
     pub(crate) kind: Option<StationKind>,
     pub(crate) name: Option<Box<str>>,
     pub(crate) registered: Option<u32>,
@@ -104,13 +104,14 @@ impl Register {
                 code.stations().into_iter().flat_map(|(first, last)| self.stations.range(first..=last));
             let same = first.name == name
                 && (code.level() != Level::Village || known.map(|(code, _)| code).eq(&stations));
-            return if same { Ok(()) } else { Err(super::repeated(row, first.line)) };
+            return if same { Ok(()) } else { Err(super::repeated(row, first.position)) };
         }
         check_size(self.stations.len(), row)?;
-        let line = row.line();
-        self.regions.insert(code, RegionRow { line, name, renames: true });
-        self.stations
-            .extend(stations.into_iter().map(|code| (code, StationRow { line, ..StationRow::default() })));
+        let position = row.position();
+        self.regions.insert(code, RegionRow { position, name, renames: true });
+        self.stations.extend(
+            stations.into_iter().map(|code| (code, StationRow { position, ..StationRow::default() })),
+        );
         Ok(())
     }
 
@@ -126,10 +127,10 @@ impl Register {
             )));
         }
         let name = optional_name(row, "name")?.map(Box::from);
-        let station = StationRow { line: row.line(), kind: kind(row, code)?, name, registered };
+        let station = StationRow { position: row.position(), kind: kind(row, code)?, name, registered };
         if let Some(first) = self.stations.get(&code) {
-            let same = *first == StationRow { line: first.line, ..station };
-            return if same { Ok(()) } else { Err(super::repeated(row, first.line)) };
+            let same = *first == StationRow { position: first.position, ..station };
+            return if same { Ok(()) } else { Err(super::repeated(row, first.position)) };
         }
         check_size(self.stations.len(), row)?;
         let mut regions = Vec::new();
@@ -141,7 +142,7 @@ impl Register {
             if let Some(region) = region {
                 regions.extend(
                     optional_name(row, column)?
-                        .map(|name| (region, RegionRow { line: row.line(), name, renames: false })),
+                        .map(|name| (region, RegionRow { position: row.position(), name, renames: false })),
                 );
             }
         }
@@ -153,7 +154,7 @@ impl Register {
     /// Adds a region that does not come from a table row. If the cluster already stores the region, it is renamed only
     /// if `renames` is true.
     pub fn name_region(&mut self, code: RegionCode, name: String, renames: bool) {
-        self.regions.insert(code, RegionRow { line: 0, name, renames });
+        self.regions.insert(code, RegionRow { position: Position::default(), name, renames });
     }
 
     /// Adds a station that does not come from a table row.
@@ -161,9 +162,9 @@ impl Register {
         self.stations.insert(code, StationRow { kind, ..StationRow::default() });
     }
 
-    /// Adds a station with its registered voters.
-    pub fn count_voters(&mut self, code: StationCode, registered: u32) {
-        self.stations.insert(code, StationRow { registered: Some(registered), ..StationRow::default() });
+    /// Adds a station with its registered voters, if they are known.
+    pub fn count_voters(&mut self, code: StationCode, registered: Option<u32>) {
+        self.stations.insert(code, StationRow { registered, ..StationRow::default() });
     }
 }
 

@@ -8,6 +8,7 @@ use tally::contest::Contest;
 use tally::region::{RegionCode, StationCode};
 use tally::station::{Station, Tally, TallyState};
 
+use crate::closed::ContestView;
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 use crate::walk::{StationVisitor, walk};
@@ -21,6 +22,7 @@ pub fn read(
     after: Option<StationCode>,
     limit: usize,
 ) -> Result<Option<AnomaliesPage>, ReadError> {
+    let view = &*ContestView::of(view, contest);
     if !elections::held_in(view, contest, region) || view.region(region)?.is_none() {
         return Ok(None);
     }

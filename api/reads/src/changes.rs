@@ -16,8 +16,9 @@ pub fn render(view: &dyn StateView, page: ChangePage) -> Result<Changes, ReadErr
     let mut contests: BTreeMap<ContestId, Arc<Contest>> = BTreeMap::new();
     let mut changes = Vec::with_capacity(page.changes.len());
     let ledger = view.ledger()?;
-    // During a rehearsal, omit all events. Rehearsal forms are removed later, and the feed cannot retract an event.
-    for entry in page.changes.into_iter().filter(|_| ledger.master_data.rehearsal.is_none()) {
+    // Omit a rehearsal's events: its forms are removed later, and the feed cannot retract an event.
+    let is_real = |index| ledger.master_data.rehearsal.is_none_or(|rehearsal| index < rehearsal.index);
+    for entry in page.changes.into_iter().filter(|entry| is_real(entry.event.index)) {
         let contest = match contests.get(&entry.contest) {
             Some(contest) => Arc::clone(contest),
             None => match view.contest(&entry.contest)? {

@@ -58,6 +58,28 @@ pub(crate) fn coverage(
     contest: &Contest,
     region: &Region,
 ) -> Result<Coverage, ReadError> {
+    let mut coverage = coverage_of_regions(view, contest, region)?;
+    let parts = view.catalog().election(&contest.id).map(|election| election.constituencies_in(region.code));
+    for part in parts.into_iter().flatten().map(|part| &*part.contest).chain([contest]) {
+        let is_inside = |code: &&StationCode| {
+            region.code.contains(code.village())
+                && part.regions.iter().any(|area| area.contains(code.village()))
+        };
+        for code in part.status.left_out.iter().filter(is_inside) {
+            if let Some(station) = view.station(*code)?.filter(|station| station.withdrawal.is_none()) {
+                coverage.remove(&station);
+            }
+        }
+    }
+    Ok(coverage)
+}
+
+/// Counts the region's stations that lie in the contest's regions.
+pub(crate) fn coverage_of_regions(
+    view: &dyn StateView,
+    contest: &Contest,
+    region: &Region,
+) -> Result<Coverage, ReadError> {
     if let Some(election) = view.catalog().election(&contest.id) {
         return Ok(election.coverage(region));
     }

@@ -7,8 +7,8 @@ use tally::account::Scope;
 use tally::amendment::Withdrawal;
 use tally::ids::{ContestId, ImportId};
 use tally::region::StationCode;
-use tally::row::{Change, RowKey};
-use tally::station::{EventKind, UndoState};
+use tally::row::{Change, Row, RowKey};
+use tally::station::{Event, EventKind, UndoState};
 
 use crate::ports::{ReadError, StateView};
 
@@ -19,7 +19,9 @@ const MOVES_MAX: usize = 1_000;
 #[derive(Debug, Default)]
 pub struct ImportPage {
     pub forms: Vec<ImportedForm>,
-    /// The forms whose status is `pending`.
+    /// Whether the import has written or confirmed a form of this page.
+    pub is_known: bool,
+    /// The forms whose status is `pending`, and those whose confirmation an undo takes back.
     pub pending: Vec<(ContestId, StationCode)>,
     /// The last log index of this page; `None` on the last page.
     pub next: Option<u64>,
@@ -49,7 +51,15 @@ pub fn read(
         for (_, change) in feed.iter().filter_map(|(key, row)| Change::in_feed(key, row)) {
             add(&mut page, view, import, scope, change)?;
         }
-        events += feed.len().max(1);
+        let [first, end] = [0, u16::MAX].map(|item| RowKey::Confirmation(import, index, item));
+        let confirmations = view.range(&first, &end, usize::MAX)?;
+        for (_, row) in &confirmations {
+            if let Row::Confirmation(change) = row {
+                add_confirmed(&mut page, view, import, scope, *change)?;
+            }
+        }
+        page.is_known |= !page.forms.is_empty() || !confirmations.is_empty();
+        events += (feed.len() + confirmations.len()).max(1);
         last = index;
     }
     Ok(page)
@@ -70,9 +80,12 @@ fn add(
     let first = first.filter(|(number, _)| *number == change.event);
     let Some(((_, first), state)) = first.zip(UndoState::of(import, &history)) else { return Ok(()) };
     let is_closed = view.contest(&contest)?.is_none_or(|contest| contest.status.retired);
+    let numbers = history.iter().rfind(|event| event.form.is_some()).unwrap_or(first);
+    let is_confirmed = confirmers(view, numbers)?.iter().any(|other| *other != import);
     let (status, event) = match state {
         UndoState::Undone(event) => (UndoStatus::Undone, event),
         UndoState::Changed(event) => (UndoStatus::Changed, event),
+        UndoState::Pending { .. } if is_confirmed => (UndoStatus::Confirmed, first),
         UndoState::Pending { .. } if is_closed => (UndoStatus::Closed, first),
         UndoState::Pending { .. } if is_withdrawn => (UndoStatus::Withdrawn, first),
         UndoState::Pending { .. } if !scope.covers(station) => (UndoStatus::Forbidden, first),
@@ -89,6 +102,28 @@ fn add(
         index: event.index,
     });
     Ok(())
+}
+
+/// Adds a form to those that an undo visits, if the import still confirms it.
+fn add_confirmed(
+    page: &mut ImportPage,
+    view: &dyn StateView,
+    import: ImportId,
+    scope: Scope,
+    change: Change,
+) -> Result<(), ReadError> {
+    let Some(event) = view.event(&change.contest, change.station, change.event)? else { return Ok(()) };
+    let (station, is_withdrawn) = current_code(view, change.station)?;
+    let is_open = view.contest(&change.contest)?.is_some_and(|contest| !contest.status.retired);
+    if is_open && !is_withdrawn && scope.covers(station) && confirmers(view, &event)?.contains(&import) {
+        page.pending.push((change.contest, station));
+    }
+    Ok(())
+}
+
+fn confirmers(view: &dyn StateView, event: &Event) -> Result<Vec<ImportId>, ReadError> {
+    let row = view.row(&RowKey::Confirmers(event.index, event.item))?;
+    Ok(if let Some(Row::Confirmers(imports)) = row { imports } else { Vec::new() })
 }
 
 /// Follows the moves of a station. Returns its current code, and whether it is withdrawn.

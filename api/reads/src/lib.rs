@@ -8,6 +8,7 @@ pub mod anomalies;
 pub mod audit;
 pub mod blocking;
 pub mod changes;
+pub mod closed;
 pub mod council;
 pub mod coverage;
 pub mod deciding;
@@ -34,4 +35,6 @@ pub mod sirekap;
 pub mod slots;
 pub mod standing;
 pub mod stations;
+#[cfg(test)]
+mod tests;
 pub mod walk;

@@ -9,11 +9,13 @@ use api_contract::ballot::ballot;
 use api_contract::demo;
 use api_contract::dto::amendments::withdrawal_message;
 use api_contract::dto::results::ResultNotice;
+use api_contract::dto::text::grouped;
 use tally::contest::Contest;
 use tally::disqualification::Recipient;
 use tally::region::RegionCode;
 use tally::station::Station;
 
+use crate::closed::ContestView;
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
@@ -29,6 +31,8 @@ pub enum NoticeKind {
     Unofficial,
     Demo,
     Rehearsal,
+    /// The register has only a part of the contest's voters.
+    Partial,
     /// The contest is retired.
     Closed,
     Disqualified,
@@ -45,6 +49,7 @@ impl NoticeKind {
             Self::Unofficial => "unofficial",
             Self::Demo => "demo",
             Self::Rehearsal => "rehearsal",
+            Self::Partial => "partial",
             Self::Closed => "closed",
             Self::Disqualified => "disqualified",
             Self::Dissolved => "dissolved",
@@ -52,11 +57,11 @@ impl NoticeKind {
         }
     }
 
-    /// Whether the notice reports a change to the contest or the place.
+    /// Whether the notice is about this contest or place, and not about the whole site.
     pub const fn is_amendment(self) -> bool {
         match self {
             Self::Unofficial | Self::Demo | Self::Rehearsal => false,
-            Self::Closed | Self::Disqualified | Self::Dissolved | Self::Withdrawn => true,
+            Self::Partial | Self::Closed | Self::Disqualified | Self::Dissolved | Self::Withdrawn => true,
         }
     }
 }
@@ -88,8 +93,19 @@ impl Notices {
         notices
     }
 
-    /// The notices of a contest, or of an election's summary, in a region.
-    pub fn read(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Result<Self, ReadError> {
+    /// The notices of a contest, or of an election's summary, at a station of a village.
+    pub fn read(view: &dyn StateView, contest: &Contest, village: RegionCode) -> Result<Self, ReadError> {
+        Self::with_coverage(view, contest, village, None)
+    }
+
+    /// The same for a region's sums. `partial` is the notice of a partial count.
+    pub(crate) fn with_coverage(
+        view: &dyn StateView,
+        contest: &Contest,
+        region: RegionCode,
+        partial: Option<&str>,
+    ) -> Result<Self, ReadError> {
+        let view = &*ContestView::of(view, contest);
         let ledger = view.ledger()?;
         let mut notices = Self::of_site(demo::notice(&ledger).is_some());
         if ledger.master_data.rehearsal.is_some() {
@@ -99,12 +115,21 @@ impl Notices {
                 None,
             );
         }
+        if let Some(text) = partial {
+            notices.add(NoticeKind::Partial, text, None);
+        }
         if contest.status.retired {
             let successor = contest.status.successor.map(|id| view.contest(&id)).transpose()?.flatten();
             let address = successor.map(|contest| format!("/{}/{}", contest.id, contest.region()));
-            let text = "Pemilihan ini sudah ditutup. Formulirnya tetap dapat dibaca.".to_owned();
+            let sums = view.aggregate(&contest.id, RegionCode::NATION)?.unwrap_or_default();
+            let [certified, forms] = [sums.certified, sums.reported].map(grouped);
+            let replaced = if address.is_some() { " Ada pemilihan yang menggantikannya." } else { "" };
+            let closed = format!(
+                "Pemilihan ini sudah ditutup.{replaced} Di seluruh wilayahnya, {certified} dari {forms} formulir disahkan."
+            );
+            let text = format!("{closed} Formulirnya tetap dapat dibaca.");
             notices.all.push(Notice { kind: NoticeKind::Closed, text, successor: address });
-            notices.add_brief("Pemilihan ini sudah ditutup.");
+            notices.add_brief(&closed);
         }
         notices.add_disqualifications(disqualifications(view, contest, region));
         if let Some(successor) = view.region(region)?.and_then(|region| region.successor) {
@@ -113,6 +138,15 @@ impl Notices {
             notices.add(NoticeKind::Dissolved, &text, address);
         }
         Ok(notices)
+    }
+
+    /// Adds the notice of another contest's partial count, for a file that shows that contest's votes too.
+    pub(crate) fn add_partial_count_of(&mut self, other: &Self) {
+        for notice in other.all.iter().filter(|notice| notice.kind == NoticeKind::Partial) {
+            let place = self.all.iter().take_while(|own| !own.kind.is_amendment()).count();
+            self.all.insert(place, notice.clone());
+            self.add_brief(&notice.text);
+        }
     }
 
     /// Adds a notice if the station is withdrawn.
@@ -131,12 +165,16 @@ impl Notices {
         self.all.iter().any(|notice| notice.kind == kind)
     }
 
+    pub fn is_closed(&self) -> bool {
+        self.has(NoticeKind::Closed)
+    }
+
     /// Whether any notice reports a change to the contest or the place.
     pub fn has_amendment(&self) -> bool {
         self.all.iter().any(|notice| notice.kind.is_amendment())
     }
 
-    /// Every notice in a few words, as one line. It holds no text that an operator typed.
+    /// Every notice in a few words, as one line. It holds no reason that an operator typed.
     pub fn brief(&self) -> &str {
         &self.brief
     }

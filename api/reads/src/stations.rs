@@ -1,8 +1,5 @@
 //! A station, its forms and their history.
 
-use std::collections::BTreeMap;
-use std::ops::ControlFlow;
-
 use api_contract::dto::amendments::Closure;
 use api_contract::dto::flags::{Flag, Subject, pointer};
 use api_contract::dto::form::Form;
@@ -11,21 +8,21 @@ use api_contract::dto::stations::{Attachment, HistoryEntry, StationPage, TallyPa
 use api_contract::dto::text::{station_name, time};
 use tally::contest::Contest;
 use tally::ids::{AttachmentId, hex};
-use tally::region::{RegionCode, StationCode};
-use tally::row::{Row, RowKey};
+use tally::region::StationCode;
 use tally::station::{CountKind, Event, ImportMark, Station};
 
 use super::regions::path_to;
-use crate::elections;
+use crate::closed::ContestView;
 use crate::notices::Notices;
 use crate::ports::{ReadError, StateView};
+use crate::standing::Contestant;
 
 pub use tally::station::{count_kind_of as count_kind, photos_of as photos};
 
 /// Reads the page of a station; `None` when there is no such station.
 pub fn read(view: &dyn StateView, code: StationCode) -> Result<Option<StationPage>, ReadError> {
     let Some(station) = view.station(code)? else { return Ok(None) };
-    let held = view.catalog().contests_in(code.village()).into_iter();
+    let held = view.catalog().contests_at(code).into_iter();
     Ok(Some(StationPage {
         code: code.to_string(),
         number: code.station_number(),
@@ -45,6 +42,7 @@ pub fn read_tally(
     contest: &Contest,
     station: &Station,
 ) -> Result<TallyPage, ReadError> {
+    let view = &*ContestView::of(view, contest);
     let tally = view.tally(&contest.id, station.code)?;
     let events = view.events(&contest.id, station.code)?;
     let flags = tally.as_ref().map_or_else(Vec::new, |tally| {
@@ -54,12 +52,19 @@ pub fn read_tally(
     let ledger = view.ledger()?;
     let mut notices = Notices::read(view, contest, station.code.village())?;
     notices.add_station(station);
+    let totals = tally.as_ref().map(|tally| Totals::of_form(&tally.form, contest));
+    let mut contestants = Vec::new();
+    if let Some(totals) = &totals {
+        let all = Contestant::all(contest, &view.profiles(&contest.id)?);
+        contestants.extend(all.iter().map(|one| one.to_wire(one.score(totals))));
+    }
     Ok(TallyPage {
         station: station.code.to_string(),
         contest: contest.id.to_string(),
         state: tally.as_ref().map_or(without_form, |tally| tally.state.name()).to_owned(),
         revision: tally.as_ref().map_or(0, |tally| tally.revision),
         form: tally.as_ref().map(|tally| Form::of(&tally.form, contest)),
+        contestants,
         flags,
         history: history(&events, contest),
         attachments: attachments(photos(&events)),
@@ -71,28 +76,9 @@ pub fn read_tally(
         rehearsal: ledger.master_data.rehearsal.is_some(),
         demo: api_contract::demo::notice(&ledger),
         count_kind: count_kind(&events).map(|kind| kind.name().to_owned()),
-        counted_votes: tally.and_then(|tally| Totals::of_form(&tally.form, contest).counted_votes),
+        counted_votes: totals.and_then(|totals| totals.counted_votes),
         notices: if notices.has_amendment() { notices.to_wire() } else { Vec::new() },
     })
-}
-
-/// The stations of a village that had an irregular count, such as a recount. Each station comes with the kind of its
-/// last such count.
-pub fn count_kinds(
-    view: &dyn StateView,
-    contest: &Contest,
-    village: RegionCode,
-) -> Result<BTreeMap<StationCode, CountKind>, ReadError> {
-    let (id, mut kinds) = (elections::narrowed(view, contest, village).id, BTreeMap::new());
-    let Some((first, last)) = village.stations() else { return Ok(kinds) };
-    view.rows(&RowKey::Event(id, first, 0), &RowKey::Event(id, last, u32::MAX), &mut |key, row| {
-        if let (RowKey::Event(_, station, _), Row::Event(event)) = (key, row) {
-            let mark = event.count_kind.mark_after(kinds.remove(&station));
-            kinds.extend(mark.map(|kind| (station, kind)));
-        }
-        ControlFlow::Continue(())
-    })?;
-    Ok(kinds)
 }
 
 /// The history of a form. If an event carries no form, its entry shows the form that was current at the time.

@@ -3,11 +3,16 @@
 //! Each call visits a bounded number of villages, and skips a region if its sums show that no station can match. A call
 //! that stops before the end returns a cursor: the station to continue after.
 
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
 use tally::aggregate::Aggregate;
 use tally::contest::Contest;
 use tally::region::{Level, RegionCode, StationCode};
-use tally::station::{Station, Tally};
+use tally::row::{Row, RowKey};
+use tally::station::{CountKind, Station, Tally};
 
+use crate::closed::ContestView;
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
@@ -31,6 +36,7 @@ pub fn walk(
     after: Option<StationCode>,
     visitor: &mut dyn StationVisitor,
 ) -> Result<Option<StationCode>, ReadError> {
+    let view = &*ContestView::of(view, contest);
     let mut walk = Walk { view, contest, after, visitor, villages: VILLAGES_MAX, last: after, next: None };
     walk.region(region)?;
     Ok(walk.next)
@@ -49,16 +55,37 @@ pub fn with_forms(
     contest: &Contest,
     village: RegionCode,
 ) -> Result<Vec<(Station, Option<Tally>)>, ReadError> {
+    let view = &*ContestView::of(view, contest);
+    let ballot = elections::narrowed(view, contest, village);
     let mut tallies = elections::tallies_of(view, &contest.id, village)?.into_iter().peekable();
     let mut stations = Vec::new();
     for station in view.stations_of(village)? {
         while tallies.next_if(|(other, _)| *other < station.code).is_some() {}
         let tally = tallies.next_if(|(other, _)| *other == station.code).map(|(_, tally)| tally);
-        if contest.held_at(station.code) {
+        if ballot.held_at(station.code) {
             stations.push((station, tally));
         }
     }
     Ok(stations)
+}
+
+/// The stations of a village that had an irregular count, such as a recount. Each station comes with the kind of its
+/// last such count.
+pub fn count_kinds(
+    view: &dyn StateView,
+    contest: &Contest,
+    village: RegionCode,
+) -> Result<BTreeMap<StationCode, CountKind>, ReadError> {
+    let (id, mut kinds) = (elections::narrowed(view, contest, village).id, BTreeMap::new());
+    let Some((first, last)) = village.stations() else { return Ok(kinds) };
+    view.rows(&RowKey::Event(id, first, 0), &RowKey::Event(id, last, u32::MAX), &mut |key, row| {
+        if let (RowKey::Event(_, station, _), Row::Event(event)) = (key, row) {
+            let mark = event.count_kind.mark_after(kinds.remove(&station));
+            kinds.extend(mark.map(|kind| (station, kind)));
+        }
+        ControlFlow::Continue(())
+    })?;
+    Ok(kinds)
 }
 
 struct Walk<'a> {

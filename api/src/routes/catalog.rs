@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use api_contract::dto::amendments::ContestCoverage;
 use api_contract::dto::catalog::{BallotChoices, CatalogEntry, CatalogPage, ContestPage};
 use api_contract::dto::contests::{Contest, DisqualifiedOption};
 use api_contract::error::{Code, Problem};
@@ -85,6 +86,11 @@ pub(super) async fn one(
         photos_max: ATTACHMENTS_MAX,
         retired: contest.status.retired,
         successor: contest.status.successor.map(|id| id.to_string()),
+        coverage: contest
+            .status
+            .coverage
+            .map(|part| ContestCoverage { villages: part.villages, villages_all: part.villages_all }),
+        left_out: contest.status.left_out.iter().map(ToString::to_string).collect(),
         disqualified: DisqualifiedOption::all(&contest),
         labels: api_reads::profiles::labels(&*view, &contest)?,
         has_profiles: !view.profiles(&contest.id)?.is_empty(),
@@ -109,7 +115,12 @@ pub(super) async fn ballots(
     params: Params,
 ) -> Result<Response, Problem> {
     let view = state.view(params.read_options()?).await?;
-    page(ViewStamp::of(&*view), &BallotChoices::of(view.catalog(), region_of(&*view, &place)?))
+    let mut choices = BallotChoices::of(view.catalog(), region_of(&*view, &place)?);
+    if let Some(station) = StationCode::parse(&place) {
+        let contests = view.catalog().contests_at(station);
+        choices.ballots.retain(|ballot| contests.iter().any(|contest| contest.id.as_str() == ballot.id));
+    }
+    page(ViewStamp::of(&*view), &choices)
 }
 
 pub(super) async fn list(
@@ -120,8 +131,10 @@ pub(super) async fn list(
     let (kind, limit, after) = (params.one("kind")?, params.limit()?, params.after(ContestId::parse)?);
     let view = state.view(params.read_options()?).await?;
     let catalog = view.catalog();
+    let station = StationCode::parse(&place);
     let mut matches = catalog.contests_in(region_of(&*view, &place)?).into_iter().filter(|contest| {
         after.is_none_or(|after| contest.id > after)
+            && station.is_none_or(|station| !contest.leaves_out(station))
             && kind.is_none_or(|kind| contest.kind.eq_ignore_ascii_case(kind))
     });
     let contests: Vec<CatalogEntry> =

@@ -57,7 +57,7 @@ impl Selection {
         // A page reads hundreds of histories, so keep it off the request threads.
         let read = move || api_reads::imports::read(&*view, import, scope, after, limit);
         let page = tokio::task::spawn_blocking(read).await.map_err(|_| Problem::new(Code::Internal))??;
-        if after == 0 && page.forms.is_empty() && page.next.is_none() {
+        if after == 0 && !page.is_known && page.next.is_none() {
             return Err(Problem::with_detail(Code::NotFound, texts::import_unknown()));
         }
         Ok(page)

@@ -119,6 +119,8 @@ impl Walk<'_> {
         let remaining = self.wanted - self.collected.len();
         let wanted = stations.into_iter().filter(|station| {
             elections::held_in(self.view, self.contest, station.code.village())
+                && !elections::narrowed(self.view, self.contest, station.code.village())
+                    .leaves_out(station.code)
                 && self.after.is_none_or(|after| station.code > after)
         });
         self.collected.extend(wanted.take(remaining));

@@ -115,7 +115,11 @@ pub(super) async fn by_account(
 pub(super) async fn by_operator(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let (ports, shared) = (state.ports(), &state.api.0);
     let view = ports.queries.local()?;
-    let (ledger, contests) = (view.ledger()?, units::to_u64(view.contests()?.len()));
+    let ledger = view.ledger()?;
+    let contests = view.contests()?;
+    let poll_day = contests.iter().filter_map(|contest| contest.poll_day).min();
+    let ends_by_itself = ledger.master_data.rehearsal.and(ledger.master_data.phases.poll_begins_at);
+    let contests = units::to_u64(contests.len());
     let stations = view.region(RegionCode::NATION)?.map_or(0, |nation| nation.stations);
     drop(view);
     let register =
@@ -130,6 +134,7 @@ pub(super) async fn by_operator(State(state): State<HandlerState>) -> Result<Res
         scan_failure: scan.and_then(Result::err),
         contests,
         untried: ledger.leaves == 0 && ledger.master_data.rehearsal_ended_at.is_none(),
+        rehearsal_until: ends_by_itself.and(poll_day).map(|day| day.to_string()),
         coverage,
     };
     json(StatusCode::OK, &readiness).map(no_store)

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use api_contract::dto::status::Status;
 use api_contract::error::{Code, Problem};
+use api_reads::closed::ContestView;
 use api_reads::elections;
 use api_reads::ports::StateView;
 use api_reads::standing::Outlet;
@@ -110,7 +111,7 @@ pub(super) async fn tally(
     StationCode::parse(&station).ok_or_else(no_station)?;
     let view = state.view(options).await?;
     let contest = contest_named(view.as_ref(), &contest)?;
-    let station = station_by_code(view.as_ref(), &station)?;
+    let station = station_by_code(&*ContestView::of(&*view, &contest), &station)?;
     if !contest.held_at(station.code) {
         return Err(Problem::with_detail(Code::NotFound, texts::contest_not_at_station()));
     }
@@ -138,6 +139,7 @@ pub(super) async fn status(State(state): State<HandlerState>, params: Params) ->
         master_data_index: Some(master_data.index).filter(|index| *index > 0),
         rehearsal: master_data.rehearsal.map(|rehearsal| rehearsal.index),
         rehearsal_ended_at: master_data.rehearsal_ended_at.map(api_contract::dto::text::time),
+        poll_begins_at: master_data.phases.poll_begins_at.map(api_contract::dto::text::time),
         demo: api_contract::demo::notice(&ledger),
         public_url: for_officers.then(|| view.public_url().to_owned()),
         common_url: state.api.0.common_url.clone().filter(|_| for_officers),

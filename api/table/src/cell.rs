@@ -15,15 +15,40 @@ const VALIDITY_WORDS: [&str; 3] = ["sah", "valid", "invalid"];
 /// Other words that may appear in the label of a sum, as in `Jumlah seluruh suara sah`.
 const LABEL_WORDS: [&str; 8] = ["suara", "tidak", "dan", "seluruh", "semua", "keseluruhan", "akhir", "votes"];
 
-/// Whether a text starts with a word for a sum, such as `Jumlah`.
+/// Ends a line within a cell of a workbook.
+pub(crate) const LINE_BREAK: char = '\u{2028}';
+
+/// Converts a text to lower case and joins its words with a single `_`.
+pub fn normalised(text: &str) -> String {
+    let words = text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty());
+    words.collect::<Vec<_>>().join("_").to_lowercase()
+}
+
+/// Whether a text starts with a word for a sum, such as `Jumlah` or `J U M L A H`.
 pub fn begins_like_sum(text: &str) -> bool {
-    let word = text.split(|letter: char| !letter.is_alphabetic()).next().unwrap_or_default();
-    SUM_WORDS.iter().any(|sum| word.eq_ignore_ascii_case(sum))
+    let is_sum = |word: &str| SUM_WORDS.iter().any(|sum| word.eq_ignore_ascii_case(sum));
+    let mut words = text.split(|letter: char| !letter.is_alphabetic());
+    let first = words.next().unwrap_or_default();
+    if first.len() != 1 {
+        return is_sum(first);
+    }
+    is_sum(&std::iter::once(first).chain(words.take_while(|word| word.len() <= 1)).collect::<String>())
+}
+
+/// Whether a text begins like a sum, or ends like the subtotal of a pivot table, such as `Ganting Total`.
+pub fn labels_sum(text: &str) -> bool {
+    let last = text.split_whitespace().next_back().unwrap_or_default();
+    begins_like_sum(text) || ["total", "jumlah", "subtotal"].iter().any(|sum| last.eq_ignore_ascii_case(sum))
+}
+
+/// The lines of a cell that are not empty.
+pub fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text.split(['\r', '\n', LINE_BREAK]).map(trimmed).filter(|line| !line.is_empty())
 }
 
 /// Whether the whole text is the label of a sum row. False for a name that only begins like such a label.
 pub fn is_sum_label(text: &str) -> bool {
-    let text = crate::normalised(text);
+    let text = normalised(text);
     let marks_sum = |word: &str| SUM_WORDS.contains(&word) || VALIDITY_WORDS.contains(&word);
     text.split('_').any(marks_sum)
         && text.split('_').all(|word| marks_sum(word) || LABEL_WORDS.contains(&word))

@@ -1,14 +1,16 @@
 //! Finds the header of a table: its line, its separator and the wanted columns.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
 use csv::StringRecord;
 use texts::text;
 
 use crate::fault::shortened;
-use crate::records::Records;
-use crate::{Fault, Input};
+use crate::headings::{self, Headings, TIERS_MAX, heading_key};
+use crate::records::{Record, Records};
+use crate::workbook::Sheet;
+use crate::{Fault, Input, normalised};
 
 /// The names of the first two columns of a rejects file. Such a file lists the rows that an import refused. The
 /// imported file's own columns come after these two.
@@ -19,14 +21,17 @@ const SEPARATORS: [u8; 4] = *b",;\t|";
 /// Maximum number of columns listed in one error message.
 const LISTED_MAX: usize = 30;
 
-/// Converts a text to lower case and joins its words with a single `_`.
-pub fn normalised(text: &str) -> String {
-    let words = text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty());
-    words.collect::<Vec<_>>().join("_").to_lowercase()
+/// What a line of sums causes if it differs from its rows in a column.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum SumCheck {
+    Skip,
+    Warn,
+    Stop,
 }
 
 /// A column that the caller wants to read.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the properties are independent")]
 pub struct Column {
     /// The column's accepted names. Error messages and [`crate::Row::cell`] use the first name. If a file has two of
     /// these names, the one that is earlier in this list wins.
@@ -38,12 +43,24 @@ pub struct Column {
     pub counts: bool,
     /// Whether a similar name is another column. Otherwise it is refused as a misspelling.
     pub exact: bool,
+    /// A column of counts warns at least. In the key column, a line of sums gives the number of rows.
+    pub sum: SumCheck,
+    /// Whether a sheet without this column holds another table than a sheet with it.
+    pub defining: bool,
 }
 
 impl Column {
     pub fn required(names: &[&str]) -> Self {
         let names = names.iter().map(|name| (*name).to_owned()).collect();
-        Self { names, required: true, mapped: None, counts: false, exact: false }
+        Self {
+            names,
+            required: true,
+            mapped: None,
+            counts: false,
+            exact: false,
+            sum: SumCheck::Skip,
+            defining: false,
+        }
     }
 
     pub fn optional(names: &[&str]) -> Self {
@@ -78,7 +95,15 @@ pub struct Fit {
 
 #[derive(Debug)]
 pub struct Header {
+    /// The first line of the header.
     pub line: u64,
+    /// Its last line.
+    pub(crate) last_line: u64,
+    /// The keys in each line of a header that has several.
+    pub(crate) tiers: Vec<Vec<String>>,
+    sheet: Option<Sheet>,
+    /// A column that is found by the lower line of its heading, which another column has too.
+    twin: Option<usize>,
     pub separator: u8,
     /// The column names as the file spells them.
     pub names: Vec<String>,
@@ -93,64 +118,137 @@ pub struct Header {
     pub(crate) reject_cells: usize,
 }
 
-/// For each column of a `Shape`, its accepted names in normalised form.
-pub(crate) struct Spellings(Vec<Vec<String>>);
+/// The keys of a `Shape`'s accepted names.
+pub(crate) struct Spellings {
+    columns: Vec<Vec<String>>,
+    all: BTreeSet<String>,
+}
 
 impl Spellings {
     pub(crate) fn of(shape: &Shape) -> Self {
-        let spellings = |column: &Column| column.spellings().iter().map(|name| normalised(name)).collect();
-        Self(shape.columns.iter().map(spellings).collect())
+        let spellings = |column: &Column| column.spellings().iter().map(|name| heading_key(name)).collect();
+        let columns: Vec<Vec<String>> = shape.columns.iter().map(spellings).collect();
+        Self { all: columns.iter().flatten().cloned().collect(), columns }
+    }
+
+    /// For each expected column, the positions that may hold it.
+    fn matches(&self, headings: &Headings) -> Vec<Vec<usize>> {
+        self.columns.iter().map(|keys| headings.find(keys, &self.all)).collect()
     }
 
     /// The position in `cells` of each expected column.
     pub(crate) fn positions(&self, cells: &StringRecord) -> Vec<Option<usize>> {
-        let keys: Vec<String> = cells.iter().map(normalised).collect();
-        let position =
-            |names: &Vec<String>| names.iter().find_map(|name| keys.iter().position(|key| key == name));
-        self.0.iter().map(position).collect()
+        self.matches(&Headings::of(&[cells])).iter().map(|found| found.first().copied()).collect()
     }
 
-    /// Every normalised column name that occurs in the `Shape` or in `header`.
+    /// The key of every column name that occurs in the `Shape` or in `header`.
     pub(crate) fn known_names(&self, header: &Header) -> BTreeSet<String> {
-        self.0.iter().flatten().cloned().chain(header.names.iter().map(|name| normalised(name))).collect()
+        let own = header.names.iter().map(|name| heading_key(name));
+        self.all.iter().cloned().chain(own).chain(header.tiers.iter().flatten().cloned()).collect()
     }
 }
 
 impl Header {
-    /// Finds the header line and separator that match `shape` best. If no line matches, picks the line and separator
-    /// that give the most cells.
-    pub(crate) fn find(input: &Input, shape: &Shape) -> Result<Self, Fault> {
+    /// Finds the lines and the separator that match `shape` best. If no line matches, picks the line and separator that
+    /// give the most cells. `None` if the input is empty.
+    pub(crate) fn find(input: &Input, shape: &Shape) -> Result<Option<Self>, Fault> {
         let spellings = Spellings::of(shape);
-        let mut candidates = Vec::new();
+        let rank = |(header, is_divided): &(Self, bool)| {
+            // Among equals, a header has several lines only if the lower ones divide its columns.
+            let tiers = header.tiers.len();
+            let height = if *is_divided { TIERS_MAX - tiers } else { TIERS_MAX + tiers };
+            (Reverse(header.fit()), height, Reverse(header.width), header.line)
+        };
+        let mut best = None;
         for separator in SEPARATORS {
-            let mut records = Records::new(input, separator);
+            let (mut records, mut window) = (Records::new(input, separator), VecDeque::new());
             while let Some(record) = records.next()?.filter(|record| record.line <= HEADER_LINE_MAX) {
-                candidates.push(Self {
-                    line: record.line,
-                    separator,
-                    names: record.cells.iter().map(|name| name.trim().to_owned()).collect(),
-                    shape: shape.clone(),
-                    positions: spellings.positions(&record.cells),
-                    width: (1..)
-                        .zip(&record.cells)
-                        .filter(|(_, name)| !name.trim().is_empty())
-                        .last()
-                        .map_or(0, |(width, _)| width),
-                    converted: input.converted,
-                    reject_cells: record
-                        .cells
-                        .iter()
-                        .zip(REJECT_COLUMNS)
-                        .take_while(|(cell, name)| normalised(cell) == *name)
-                        .count(),
-                });
-                candidates
-                    .sort_by_key(|header: &Self| (Reverse(header.fit()), Reverse(header.width), header.line));
-                candidates.truncate(1);
+                if window.len() == TIERS_MAX {
+                    window.pop_front();
+                }
+                window.push_back(record);
+                let window = &*window.make_contiguous();
+                let stacks = (0..window.len()).map(|first| &window[first..]);
+                let headers = stacks.filter_map(|stack| Self::of(stack, separator, shape, &spellings));
+                best = best.into_iter().chain(headers).min_by_key(rank);
             }
         }
-        let empty = || Fault::of_file(text!(both: "tidak berisi apa pun", "is empty"));
-        candidates.pop().filter(|header| header.width > 0).ok_or_else(empty)
+        let header = best.map(|(header, _)| header).filter(|header| header.width > 0);
+        Ok(header.map(|header| Self { converted: input.converted, sheet: input.sheet.clone(), ..header }))
+    }
+
+    /// The header that these lines would be, and whether its lower lines divide the columns of the first.
+    fn of(stack: &[Record], separator: u8, shape: &Shape, spellings: &Spellings) -> Option<(Self, bool)> {
+        let (first, last) = (stack.first()?, stack.last()?);
+        let lines: Vec<&StringRecord> = stack.iter().map(|record| &record.cells).collect();
+        let is_stack = lines.len() > 1;
+        if is_stack && !headings::may_stack(&lines) {
+            return None;
+        }
+        let headings = Headings::of(&lines);
+        let matches = spellings.matches(&headings);
+        let positions: Vec<Option<usize>> = matches.iter().map(|found| found.first().copied()).collect();
+        let begins_key = |key: usize| {
+            first.cells.get(key).is_some_and(|upper| !upper.trim().is_empty())
+                && spellings.all.contains(&heading_key(&headings.names[key]))
+        };
+        let key = positions.first().copied().flatten();
+        let is_divided =
+            headings.has_span && (key.is_some_and(begins_key) || headings::has_repeats(&last.cells));
+        let tiers =
+            if is_stack { lines.iter().map(|line| headings::line_keys(line)).collect() } else { vec![] };
+        let rejects = first.cells.iter().zip(REJECT_COLUMNS);
+        let header = Self {
+            line: first.line,
+            last_line: last.line,
+            tiers,
+            sheet: None,
+            twin: matches.iter().find_map(|found| found.get(1).copied()),
+            separator,
+            width: headings.names.iter().rposition(|name| !name.is_empty()).map_or(0, |last| last + 1),
+            names: headings.names,
+            shape: shape.clone(),
+            positions,
+            converted: false,
+            reject_cells: rejects.take_while(|(cell, name)| normalised(cell) == *name).count(),
+        };
+        Some((header, is_divided))
+    }
+
+    /// The name of the header's sheet, if the file has several.
+    pub fn sheet(&self) -> Option<&str> {
+        self.sheet.as_ref().filter(|sheet| sheet.number > 0).map(|sheet| sheet.name.as_str())
+    }
+
+    pub(crate) fn sheet_number(&self) -> u32 {
+        self.sheet.as_ref().map_or(0, |sheet| sheet.number)
+    }
+
+    /// Adds the header's sheet to a fault of a line that names none.
+    pub fn locate(&self, mut fault: Fault) -> Fault {
+        if fault.line.is_some() && fault.sheet.is_none() {
+            fault.sheet = self.sheet().map(|name| format!("{:?}", shortened(name)).into());
+        }
+        fault
+    }
+
+    /// Orders the sheets of a workbook: whether the header is complete, its defining columns, and all its columns.
+    pub(crate) fn rank(&self) -> (bool, usize, usize) {
+        let columns = self.shape.columns.iter().zip(&self.positions);
+        let defining = columns.filter(|(column, position)| column.defining && position.is_some()).count();
+        (self.fit().complete, defining, self.fit().columns)
+    }
+
+    /// Whether both headers have the same expected columns. In a table of counts any column may hold some, so all
+    /// headings must be equal.
+    pub(crate) fn has_columns_of(&self, other: &Self) -> bool {
+        let keys = |header: &Self| -> Vec<String> {
+            header.names.iter().take(header.width).map(|name| heading_key(name)).collect()
+        };
+        if self.shape.columns.iter().any(|column| column.counts) {
+            return keys(self) == keys(other);
+        }
+        self.positions.iter().map(Option::is_some).eq(other.positions.iter().map(Option::is_some))
     }
 
     fn missing(&self) -> impl Iterator<Item = &Column> {
@@ -162,7 +260,7 @@ impl Header {
             .map(|(column, _)| column)
     }
 
-    fn fit(&self) -> Fit {
+    pub(crate) fn fit(&self) -> Fit {
         Fit {
             complete: !self.missing().any(|column| column.required),
             columns: self.positions.iter().flatten().count(),
@@ -172,6 +270,31 @@ impl Header {
     /// The name of an expected column as the file spells it; `None` if the file lacks the column.
     pub fn spelling(&self, column: impl ColumnKey) -> Option<&str> {
         self.names.get(column.position(self)?).map(String::as_str)
+    }
+
+    /// Whether a position is that of an expected column other than the key.
+    pub(crate) fn holds_value(&self, position: usize) -> bool {
+        self.positions.iter().skip(1).any(|used| *used == Some(position))
+    }
+
+    /// The heading of each expected column that the file has, after the column's own name.
+    pub fn taken(&self) -> impl Iterator<Item = (&str, &str)> {
+        let columns = self.shape.columns.iter().enumerate();
+        columns.filter_map(|(index, column)| Some((column.name(), self.spelling(index)?)))
+    }
+
+    /// Headings that give the same columns in a header of one line.
+    pub(crate) fn in_one_line(&self) -> Vec<&str> {
+        let mut names: Vec<&str> = self.names.iter().map(String::as_str).collect();
+        if self.tiers.is_empty() {
+            return names;
+        }
+        for (column, position) in self.shape.columns.iter().zip(&self.positions) {
+            if let Some((position, name)) = position.zip(column.spellings().first()) {
+                names[position] = name;
+            }
+        }
+        names
     }
 
     /// The name to advise for a column that the file lacks. It has the style of a similar column that the file has.
@@ -199,11 +322,21 @@ impl Header {
 
     pub fn fault(&self, name: &str, cause: &crate::Cause) -> Fault {
         let (name, crate::Cause { indonesian, english }) = (shortened(name), cause);
-        Fault::of_line(self.line, text!(both: "kolom {name:?} {indonesian}", "column {name:?} {english}"))
+        let cause = text!(both: "kolom {name:?} {indonesian}", "column {name:?} {english}");
+        self.locate(Fault::of_line(self.line, cause))
     }
 
     /// Refuses a header with a missing, repeated or misspelled column.
     pub(crate) fn check(&self) -> Result<(), Fault> {
+        if let Some(name) = self.twin.and_then(|position| self.names.get(position)) {
+            return Err(self.fault(
+                name,
+                &text!(both:
+                    "berakhir sama dengan judul kolom lain; hapus salah satunya, atau sebutkan yang benar dengan --columns",
+                    "ends like another heading; remove one of them, or name the right one with --columns"
+                ),
+            ));
+        }
         for name in self.unused() {
             let key = normalised(name);
             if self
@@ -211,7 +344,7 @@ impl Header {
                 .iter()
                 .flatten()
                 .filter_map(|used| self.names.get(*used))
-                .any(|used| normalised(used) == key)
+                .any(|used| heading_key(used) == heading_key(name))
             {
                 return Err(self.fault(
                     name,
@@ -247,13 +380,13 @@ impl Header {
         let missing =
             listed(self.missing().filter(|column| column.required).map(|column| self.advised_name(column)));
         let found = listed(self.names.iter().take(self.width).map(String::as_str));
-        Err(Fault::of_line(
+        Err(self.locate(Fault::of_line(
             self.line,
             text!(both:
                 "tidak ada kolom {missing}; kolom di baris ini: {found}",
                 "there is no column {missing}; this line has: {found}"
             ),
-        ))
+        )))
     }
 }
 
@@ -276,16 +409,5 @@ impl ColumnKey for usize {
 impl ColumnKey for &str {
     fn position(self, header: &Header) -> Option<usize> {
         header.shape.columns.iter().position(|column| column.name() == self)?.position(header)
-    }
-}
-
-impl Shape {
-    /// The line number and column names of the best-matching header, even if that header is not valid.
-    pub fn header(&self, input: &Input) -> Option<(u64, Vec<String>)> {
-        Header::find(input, self).ok().map(|header| (header.line, header.names))
-    }
-
-    pub fn fit(&self, input: &Input) -> Fit {
-        Header::find(input, self).map(|header| header.fit()).unwrap_or_default()
     }
 }

@@ -5,14 +5,17 @@
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Read};
 use std::path::Path;
+use std::sync::Arc;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::bufread::MultiGzDecoder;
 use texts::text;
 
+use crate::fault::shortened;
 use crate::spool::{Content, too_large};
-use crate::{Cause, Fault, json, workbook};
+use crate::workbook::Sheet;
+use crate::{Fault, heading_key, json, workbook};
 
 /// Maximum file size after unpacking. For comparison, the whole country's forms for one kind of ballot take 500 MB as
 /// JSON.
@@ -31,8 +34,10 @@ pub struct Input {
     /// Whether the rows were converted from a workbook or JSON. In such rows, cells cannot shift into the wrong column,
     /// but trailing empty cells may be missing.
     pub(crate) converted: bool,
-    /// Notes for the user about content that was not read.
-    pub notes: Vec<Cause>,
+    /// The sheets of a workbook that have content.
+    sheets: Arc<[Sheet]>,
+    /// The one sheet that this input stands for.
+    pub(crate) sheet: Option<Sheet>,
     facts: json::Cells,
 }
 
@@ -73,7 +78,8 @@ impl Input {
             packed: false,
             encoding: UTF_8,
             converted: false,
-            notes: Vec::new(),
+            sheets: Arc::new([]),
+            sheet: None,
             facts: Vec::new(),
         };
         input.packed = input.start()?.starts_with(GZIP);
@@ -82,6 +88,9 @@ impl Input {
     }
 
     fn bytes(&self) -> Box<dyn Read + Send> {
+        if let Some(Sheet { bytes, .. }) = &self.sheet {
+            return Box::new(self.content.starting_at(bytes.start).take(bytes.end - bytes.start));
+        }
         let content = BufReader::new(self.content.clone());
         if self.packed { Box::new(MultiGzDecoder::new(content)) } else { Box::new(content) }
     }
@@ -145,7 +154,7 @@ impl Input {
             let mut builder = csv::WriterBuilder::new();
             let mut rows =
                 builder.delimiter(b'\t').flexible(true).from_writer(self.content.spool(self.bytes_max)?);
-            let (notes, facts) = if is_workbook {
+            let (sheets, facts) = if is_workbook {
                 (workbook::convert(self.unpacked()?, self.bytes_max, &mut rows)?, Vec::new())
             } else {
                 (Vec::new(), json::convert(|| self.text(), &limit, &mut rows)?)
@@ -157,11 +166,44 @@ impl Input {
                 packed: false,
                 encoding: UTF_8,
                 converted: true,
-                notes,
+                sheets: sheets.into(),
+                sheet: None,
                 facts,
             })
         };
         convert().map_err(|error| limit.fault().unwrap_or_else(|| io_fault(&error)))
+    }
+
+    /// Keeps only the sheets with these names. Keeps all if `names` is empty.
+    pub fn with_sheets(mut self, names: &[String]) -> Result<Self, Fault> {
+        let is_named = |sheet: &Sheet, name: &String| heading_key(&sheet.name) == heading_key(name);
+        if let Some(name) = names.iter().find(|name| !self.sheets.iter().any(|sheet| is_named(sheet, name))) {
+            let known = self.sheets.iter().map(|sheet| shortened(&sheet.name)).collect::<Vec<_>>().join(", ");
+            return Err(Fault::of_file(if known.is_empty() {
+                text!(both:
+                    "bukan buku kerja, jadi tidak punya lembar {name:?}; jangan pilih lembar",
+                    "is no workbook, so it has no sheet {name:?}; do not choose a sheet"
+                )
+            } else {
+                text!(both:
+                    "tidak punya lembar berisi bernama {name:?}; pilih dari: {known}",
+                    "has no sheet {name:?} with content; choose from: {known}"
+                )
+            }));
+        }
+        if !names.is_empty() {
+            let chosen = self.sheets.iter().filter(|sheet| names.iter().any(|name| is_named(sheet, name)));
+            self.sheets = chosen.cloned().collect();
+        }
+        Ok(self)
+    }
+
+    /// One input for each sheet. Any other file is its own only sheet.
+    pub(crate) fn sheets(&self) -> Vec<Self> {
+        if self.sheets.is_empty() {
+            return vec![self.clone()];
+        }
+        self.sheets.iter().map(|sheet| Self { sheet: Some(sheet.clone()), ..self.clone() }).collect()
     }
 
     /// Looks up a metadata value of a JSON export. `name` is `contest`, or a key nested in `as_of`, such as

@@ -4,21 +4,27 @@
 //! other line stops the file, with its number and a cause. A cell's value is never guessed.
 #![forbid(unsafe_code)]
 
+mod audit;
 pub mod cell;
 mod fault;
 mod header;
+mod headings;
 mod input;
 mod json;
 mod records;
 mod role;
 mod row;
 mod rows;
+mod sheets;
 mod spool;
 mod sums;
 mod workbook;
 
-pub use fault::{Cause, Fault};
-pub use header::{Column, ColumnKey, Fit, Header, REJECT_COLUMNS, Shape, normalised};
+pub use audit::SumLines;
+pub use cell::normalised;
+pub use fault::{Cause, Fault, Position};
+pub use header::{Column, ColumnKey, Fit, Header, REJECT_COLUMNS, Shape, SumCheck};
+pub use headings::heading_key;
 pub use input::Input;
 pub use json::EntryLimit;
 pub use row::Row;

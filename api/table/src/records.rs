@@ -15,6 +15,7 @@ const LINE_BYTES_MAX: usize = 1 << 20;
 /// Maximum number of line breaks in a quoted cell.
 const CELL_LINES_MAX: usize = 30;
 
+#[derive(Clone)]
 pub(crate) struct Record {
     pub(crate) line: u64,
     pub(crate) cells: StringRecord,

@@ -7,8 +7,10 @@ use std::collections::BTreeSet;
 
 use texts::text;
 
+use crate::audit::{Audit, SumLines};
 use crate::header::Spellings;
-use crate::sums::{Claim, Sums};
+use crate::headings::{heading_key, line_keys};
+use crate::sums::{Claim, Sums, number};
 use crate::{Cause, Fault, Header, Row, cell, normalised};
 
 /// A title may have a label and a value, as in `Kecamatan: | Menteng`.
@@ -21,20 +23,26 @@ pub(crate) enum Role {
     Title,
     /// A copy of the header.
     Header,
-    /// The numbers of the columns. They fit any header, so they remove no doubt about a line above them.
+    /// The numbers of the columns, or a lower line of the header. They fit other headers too, so they remove no doubt
+    /// about a line above them.
     Numbers,
     Data,
     Sum,
+    /// Percentages or a single number about the rows, which need not add up.
+    Figures,
     Empty,
 }
 
 pub(crate) struct Roles {
     spellings: Spellings,
-    /// Every normalised name that a column of this table may have.
+    /// The key of every name that a column of this table may have.
     names: BTreeSet<String>,
     /// The positions of the columns that hold counts.
     counts: Vec<usize>,
     sums: Sums,
+    audit: Audit,
+    /// Whether a line since the last row began a footer.
+    in_footer: bool,
     /// Whether the last line that was not empty or a title was a header.
     below_header: bool,
     /// Whether the header has a line of column numbers. A later page may repeat only that line.
@@ -53,10 +61,26 @@ impl Roles {
             spellings,
             sums: Sums::new(counts.len()),
             counts: counts.into_iter().collect(),
+            audit: Audit::new(header),
+            in_footer: false,
             below_header: true,
             numbered: false,
             doubt: None,
         }
+    }
+
+    /// Continues with the next sheet, which has the same columns. A sum there may cover the earlier sheets too.
+    pub(crate) fn start_sheet(&mut self, header: &Header) {
+        self.names = self.spellings.known_names(header);
+        self.start_page();
+        self.below_header = true;
+    }
+
+    fn start_page(&mut self) {
+        self.doubt = None;
+        self.in_footer = false;
+        self.sums.start_page();
+        self.audit.start_group();
     }
 
     /// The role of the next line. `has_key` is the caller's evidence that the line is a row of data.
@@ -65,26 +89,31 @@ impl Roles {
         match role {
             Role::Data => {
                 self.doubt.take().map_or(Ok(()), Err)?;
+                self.in_footer = false;
                 self.sums.add(self.counts.iter().map(|position| number(row.at(*position))));
+                self.audit.add(row);
             }
-            Role::Header => {
-                self.doubt = None;
-                self.sums.start_page();
+            Role::Header => self.start_page(),
+            Role::Title | Role::Numbers => {
+                self.sums.start_group();
+                self.audit.start_group();
             }
-            Role::Title | Role::Numbers => self.sums.start_group(),
-            Role::Sum | Role::Empty => {}
+            Role::Sum => self.audit.check(row),
+            Role::Figures => self.audit.skip(row),
+            Role::Empty => {}
         }
         self.below_header = match role {
             Role::Header => true,
-            Role::Data | Role::Sum => false,
+            Role::Data | Role::Sum | Role::Figures => false,
             Role::Title | Role::Numbers | Role::Empty => self.below_header,
         };
         Ok(role)
     }
 
     /// Call it at the end of the file. Fails if a line that was taken for a sum does not add up.
-    pub(crate) fn finish(&mut self) -> Result<(), Fault> {
-        self.sums.finish()
+    pub(crate) fn finish(&mut self) -> Result<SumLines, Fault> {
+        self.sums.finish()?;
+        self.audit.finish()
     }
 
     fn classify(&mut self, row: &Row, has_key: bool) -> Result<Role, Fault> {
@@ -98,6 +127,12 @@ impl Roles {
         // A key that is a word may also be the name of a column or the label of a sum.
         if has_key && header.shape.skips_sums {
             return Ok(Role::Data);
+        }
+        if !header.tiers.is_empty() {
+            let keys = line_keys(row.cells());
+            if let Some(tier) = header.tiers.iter().position(|tier| *tier == keys) {
+                return Ok(if tier == 0 { Role::Header } else { Role::Numbers });
+            }
         }
         if self.names_columns(row) {
             return if self.repeats_header(row) { Ok(Role::Header) } else { Err(other_header(row)) };
@@ -126,14 +161,28 @@ impl Roles {
         let filled: Vec<(usize, &str)> = row.filled().collect();
         if has_sum_label(row) {
             let words = filled.iter().filter(|(_, cell)| cell.contains(char::is_alphabetic));
-            if words.count() > 1 {
+            if words.count() > 1 && !self.audit.has_counts(row) {
                 self.doubt.get_or_insert_with(|| unexplained(row));
             }
             return Ok(Role::Sum);
         }
+        // The copy of one row may be a row that has lost its key.
+        if row.cell(0).is_empty() && self.audit.confirms(row, 2) {
+            return Ok(Role::Sum);
+        }
+        self.in_footer |= row.begins_footer();
+        if self.in_footer && !self.audit.has_counts(row) && !has_station_and_counts(row) {
+            let is_heading =
+                matches!(filled.as_slice(), [(position, _)] if !row.header().holds_value(*position));
+            if !is_heading || parts(row).count() > TITLE_PARTS_MAX {
+                self.doubt.get_or_insert_with(|| unexplained(row));
+            }
+            return Ok(Role::Title);
+        }
         let [(position, _)] = filled.as_slice() else { return Err(unexplained(row)) };
-        let holds_value = row.header().positions.iter().skip(1).any(|used| *used == Some(*position));
-        if holds_value || parts(row).any(|part| !part.starts_with(char::is_alphabetic)) {
+        if row.header().holds_value(*position)
+            || parts(row).any(|part| !part.starts_with(char::is_alphabetic))
+        {
             // One cell cannot head several columns. The caller refuses it as a row without a key.
             Ok(Role::Data)
         } else if parts(row).count() <= TITLE_PARTS_MAX {
@@ -152,7 +201,7 @@ impl Roles {
         let is_one_number = cells.len() > 1 && matches!(filled.as_slice(), [cell] if number(cell).is_some());
         if labelled && is_one_number || is_percentages(row, &filled) {
             self.sums.start_group();
-            return Ok(Role::Sum);
+            return Ok(Role::Figures);
         }
         if cells.iter().any(|cell| number(cell).is_some()) {
             let fault = if labelled { wrong_sum(row) } else { unexplained(row) };
@@ -177,7 +226,7 @@ impl Roles {
     /// Whether most cells of a line are names of columns. If the table's keys are numeric, it is enough that the line
     /// contains the key column's name.
     fn names_columns(&self, row: &Row) -> bool {
-        let cells = row.filled().map(|(_, cell)| normalised(cell)).filter(|cell| !cell.is_empty());
+        let cells = row.filled().map(|(_, cell)| heading_key(cell)).filter(|cell| !cell.is_empty());
         let (names, others): (Vec<_>, Vec<_>) = cells.partition(|cell| self.names.contains(cell));
         let names_key = || self.spellings.positions(row.cells()).first().is_some_and(Option::is_some);
         names.len() > others.len().max(1) || row.header().shape.skips_sums && !names.is_empty() && names_key()
@@ -188,7 +237,7 @@ impl Roles {
         let Header { names, positions, .. } = row.header();
         let is_same = |(position, name): (usize, &str)| {
             positions.contains(&Some(position))
-                || names.get(position).is_some_and(|first| normalised(first) == normalised(name))
+                || names.get(position).is_some_and(|first| heading_key(first) == heading_key(name))
         };
         self.spellings.positions(row.cells()) == *positions && row.filled().all(is_same)
     }
@@ -216,11 +265,6 @@ fn column_numbers(row: &Row) -> Option<Vec<usize>> {
     let columns = row.header().names.iter().filter(|name| !name.is_empty()).count();
     let distinct: BTreeSet<usize> = numbers.iter().copied().collect();
     (numbers.len() >= columns.max(2) && distinct.into_iter().eq(1..=numbers.len())).then_some(numbers)
-}
-
-/// A count, with either kind of thousands separator. It only serves to recognise sums, and is never stored.
-fn number(text: &str) -> Option<u64> {
-    cell::count(text, b';').or_else(|_| cell::count(text, b',')).ok().flatten()
 }
 
 /// The cells of a line. A line of text with a single cell is split at every separator, because a pasted line may use
@@ -257,24 +301,20 @@ fn is_percentages(row: &Row, counts: &[&str]) -> bool {
 
 fn has_sum_label(row: &Row) -> bool {
     let key = row.cell(0);
-    cell::begins_like_sum(key)
-        || !key.contains(char::is_alphabetic) && row.filled().any(|(_, cell)| cell::begins_like_sum(cell))
+    cell::labels_sum(key)
+        || !key.contains(char::is_alphabetic) && row.filled().any(|(_, cell)| cell::labels_sum(cell))
 }
 
 fn other_header(row: &Row) -> Fault {
     let first = row.header().line;
-    Fault::of_line(
-        row.line(),
-        text!(both:
-            "judul kolom ini berbeda dari yang di baris {first}; muat tiap tabel dari berkasnya sendiri",
-            "this header has other columns than that in line {first}; load each table from a file of its own"
-        ),
-    )
+    row.line_fault(text!(both:
+        "judul kolom ini berbeda dari yang di baris {first}; muat tiap tabel dari berkasnya sendiri",
+        "this header has other columns than that in line {first}; load each table from a file of its own"
+    ))
 }
 
 fn wrong_sum(row: &Row) -> Fault {
-    Fault::of_line(
-        row.line(),
+    row.line_fault(
         text!(both:
             "tampak seperti jumlah, tetapi bukan jumlah baris di atas atau di bawahnya, jadi mungkin judul kolom tabel lain; perbaiki atau hapus baris ini",
             "looks like a sum, but is not that of the rows above or below, so it may be the header of another table; correct or remove this line"

@@ -7,8 +7,14 @@ use csv::StringRecord;
 use texts::text;
 
 use crate::records::Record;
-use crate::{Cause, ColumnKey, Fault, Header, REJECT_COLUMNS, cell};
+use crate::{Cause, ColumnKey, Fault, Header, Position, REJECT_COLUMNS, cell, normalised};
 
+/// Words that begin the lines below a table: its date, its signatures and its notes.
+const FOOTER_WORDS: &str = "\
+    anggota catatan dibuat dicetak disahkan ditetapkan kepala ketua keterangan komisi kpu mengetahui menyetujui nip \
+    operator panitia ppk pps sekretaris sumber tanggal tertanda ttd";
+
+#[derive(Clone)]
 pub struct Row {
     header: Arc<Header>,
     record: Record,
@@ -19,9 +25,13 @@ impl Row {
         Self { header, record }
     }
 
-    /// The row's first line in the file, from 1.
+    /// The row's first line in its file or sheet, from 1.
     pub const fn line(&self) -> u64 {
         self.record.line
+    }
+
+    pub fn position(&self) -> Position {
+        Position { sheet: self.header.sheet_number(), line: u32::try_from(self.line()).unwrap_or(u32::MAX) }
     }
 
     pub fn header(&self) -> &Header {
@@ -44,6 +54,20 @@ impl Row {
     /// The cells that are not empty, each with its position in the file.
     pub(crate) fn filled(&self) -> impl Iterator<Item = (usize, &str)> {
         self.record.cells.iter().map(cell::trimmed).enumerate().filter(|(_, cell)| !cell.is_empty())
+    }
+
+    /// Whether the line begins like a date, a signature or a note.
+    pub fn begins_footer(&self) -> bool {
+        let Some((position, first)) = self.filled().next() else { return false };
+        let text = normalised(first);
+        let words: Vec<&str> = text.split('_').collect();
+        let is_known = |word: &&str| FOOTER_WORDS.split_whitespace().any(|known| known == *word);
+        let is_year = |word: &&str| word.parse().is_ok_and(|year: u16| (2000..2100).contains(&year));
+        let is_dated =
+            words.len() > 2 && words.last().is_some_and(is_year) && first.contains(char::is_alphabetic);
+        is_dated
+            || words.first().is_some_and(is_known)
+            || !self.header.holds_value(position) && words.iter().any(is_known)
     }
 
     /// About how many bytes of memory the row takes.
@@ -75,7 +99,7 @@ impl Row {
                 "{cells} cells, but the header has {width}; put text that contains {separator:?} in quotes"
             )
         };
-        Err(Fault::of_line(self.line(), cause))
+        Err(self.line_fault(cause))
     }
 
     fn raw(&self, column: impl ColumnKey) -> &str {
@@ -94,10 +118,26 @@ impl Row {
     }
 
     pub fn fault(&self, column: impl ColumnKey, cause: Cause) -> Fault {
+        self.fault_of(column, self.cell(column), cause)
+    }
+
+    /// A fault of a value that holds for this row, but may stand in a row above.
+    pub fn fault_of(&self, column: impl ColumnKey, value: &str, cause: Cause) -> Fault {
         match self.header.spelling(column) {
-            Some(name) => Fault::of_cell(self.line(), name, self.cell(column), cause),
-            None => Fault::of_line(self.line(), cause),
+            Some(name) => self.header.locate(Fault::of_cell(self.line(), name, value, cause)),
+            None => self.line_fault(cause),
         }
+    }
+
+    /// A fault of the cell at a position in the file.
+    pub fn fault_at(&self, position: usize, cause: Cause) -> Fault {
+        let name = self.header.names.get(position).map_or("", String::as_str);
+        self.header.locate(Fault::of_cell(self.line(), name, self.at(position), cause))
+    }
+
+    /// A fault of the row as a whole.
+    pub fn line_fault(&self, cause: Cause) -> Fault {
+        self.header.locate(Fault::of_line(self.line(), cause))
     }
 
     /// A whole number up to `most`; `None` for an empty cell and for marks such as `-` and `N/A`.
@@ -143,8 +183,8 @@ impl Row {
     pub fn reject_header(&self) -> Vec<String> {
         let names = self
             .header
-            .names
-            .iter()
+            .in_one_line()
+            .into_iter()
             .skip(self.header.reject_cells)
             .map(|name| cell::escaped(name).into_owned());
         REJECT_COLUMNS.map(str::to_owned).into_iter().chain(names).collect()

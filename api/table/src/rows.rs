@@ -7,9 +7,10 @@ use texts::text;
 use crate::header::Spellings;
 use crate::records::{Record, Records};
 use crate::role::{self, Role, Roles};
-use crate::{Fault, Header, Input, Row, Shape, cell};
+use crate::sheets::Sheets;
+use crate::{Fault, Header, Input, Row, Shape, SumLines, cell};
 
-/// Maximum number of lines in a file. The limit exists because callers keep some data in memory for each row. The
+/// Maximum number of lines in a file, with all its sheets. The limit exists because callers keep some data in memory for each row. The
 /// largest real table has 1.6 million lines.
 const LINE_MAX: u64 = 20_000_000;
 
@@ -21,46 +22,47 @@ pub struct Table {
     header: Arc<Header>,
     records: Option<Records>,
     roles: Roles,
+    /// The sheets after the current one.
+    later: std::vec::IntoIter<(Input, Header)>,
+    skipped_sheets: Vec<String>,
+    lines: u64,
+    on_sums: Option<Box<dyn FnOnce(SumLines) + Send>>,
 }
 
 impl Table {
-    /// Finds and checks the header.
+    /// Finds and checks the header. Of a workbook, it reads all sheets that have this header.
     pub fn open(input: &Input, shape: &Shape) -> Result<Self, Fault> {
-        let header = Header::find(input, shape)?;
-        header.check()?;
-        let mut records = Records::new(input, header.separator);
-        let (spellings, mut first_key) = (Spellings::of(shape), None);
-        while let Some(record) = records.next()?.filter(|record| record.line < header.line) {
-            // Refuse data rows above the header. They may belong to an earlier table in the same file, and must not be
-            // skipped as title lines.
-            let has_key = first_key.and_then(|key| record.cells.get(key)).is_some_and(is_number);
-            if has_key || is_row_of_counts(&record) || fits_below(&header, &record) {
-                let line = header.line;
-                return Err(Fault::of_line(
-                    record.line,
-                    text!(both:
-                        "data di atas judul kolom di baris {line}; muat tiap tabel dari berkasnya sendiri",
-                        "data above the header in line {line}; load each table from a file of its own"
-                    ),
-                ));
-            }
-            let positions = spellings.positions(&record.cells);
-            if shape
-                .columns
-                .iter()
-                .zip(&positions)
-                .all(|(column, position)| !column.required || position.is_some())
-            {
-                first_key = positions.first().copied().flatten();
-            }
-        }
-        records.width = header.width;
-        let roles = Roles::new(&header, spellings);
-        Ok(Self { header: Arc::new(header), records: Some(records), roles })
+        let Sheets { first: (sheet, header), later, skipped } = Sheets::choose(input, shape)?;
+        Ok(Self {
+            records: Some(below_header(&sheet, &header)?),
+            roles: Roles::new(&header, Spellings::of(shape)),
+            header: Arc::new(header),
+            later: later.into_iter(),
+            skipped_sheets: skipped,
+            lines: 0,
+            on_sums: None,
+        })
     }
 
+    /// The header of the current sheet.
     pub fn header(&self) -> &Header {
         &self.header
+    }
+
+    /// The headers of the current sheet and of those after it.
+    pub fn headers(&self) -> impl Iterator<Item = &Header> {
+        std::iter::once(self.header()).chain(self.later.as_slice().iter().map(|(_, header)| header))
+    }
+
+    /// The names of the sheets that have content, but not this table.
+    pub fn skipped_sheets(&self) -> &[String] {
+        &self.skipped_sheets
+    }
+
+    /// Passes the lines of sums to `report` once the table has been read to its end.
+    #[must_use]
+    pub fn on_sums(self, report: impl FnOnce(SumLines) + Send + 'static) -> Self {
+        Self { on_sums: Some(Box::new(report)), ..self }
     }
 
     /// Iterates with the caller's own test for a row of data. `has_key` must accept a row with a mistyped key, so that the
@@ -81,8 +83,9 @@ impl Table {
         records: &mut Records,
         has_key: impl Fn(&Row) -> bool,
     ) -> Result<Option<Row>, Fault> {
-        while let Some(record) = records.next()? {
-            if record.line > LINE_MAX {
+        while let Some(record) = self.next_record(records)? {
+            self.lines += 1;
+            if self.lines > LINE_MAX {
                 return Err(Fault::of_file(text!(both:
                     "lebih dari 20 juta baris; bagi menjadi beberapa berkas",
                     "has more than 20 million lines; split it into several files"
@@ -93,8 +96,54 @@ impl Table {
                 return Ok(Some(row));
             }
         }
-        self.roles.finish().map(|()| None)
+        let sums = self.roles.finish()?;
+        if let Some(report) = self.on_sums.take() {
+            report(sums);
+        }
+        Ok(None)
     }
+
+    fn next_record(&mut self, records: &mut Records) -> Result<Option<Record>, Fault> {
+        loop {
+            if let Some(record) = records.next().map_err(|fault| self.header.locate(fault))? {
+                return Ok(Some(record));
+            }
+            let Some((sheet, header)) = self.later.next() else { return Ok(None) };
+            *records = below_header(&sheet, &header)?;
+            self.roles.start_sheet(&header);
+            self.header = Arc::new(header);
+        }
+    }
+}
+
+/// The records below the header. Refuses rows of data above it: they may belong to an earlier table in the same file,
+/// and must not be skipped as titles.
+fn below_header(input: &Input, header: &Header) -> Result<Records, Fault> {
+    let mut records = Records::new(input, header.separator);
+    let (spellings, mut first_key) = (Spellings::of(&header.shape), None);
+    while let Some(record) = records.next()?.filter(|record| record.line < header.last_line) {
+        let line = header.line;
+        if record.line >= line {
+            continue;
+        }
+        let has_key = first_key.and_then(|key| record.cells.get(key)).is_some_and(is_number);
+        if has_key || is_row_of_counts(&record) || fits_below(header, &record) {
+            return Err(header.locate(Fault::of_line(
+                record.line,
+                text!(both:
+                    "data di atas judul kolom di baris {line}; muat tiap tabel dari berkasnya sendiri",
+                    "data above the header in line {line}; load each table from a file of its own"
+                ),
+            )));
+        }
+        let positions = spellings.positions(&record.cells);
+        let mut columns = header.shape.columns.iter().zip(&positions);
+        if columns.all(|(column, position)| !column.required || position.is_some()) {
+            first_key = positions.first().copied().flatten();
+        }
+    }
+    records.width = header.width;
+    Ok(records)
 }
 
 impl Iterator for Table {

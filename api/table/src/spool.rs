@@ -37,6 +37,11 @@ impl Content {
         Ok(Spool { target, bytes: 0, bytes_max })
     }
 
+    /// The same bytes, to be read from `position` on.
+    pub(crate) fn starting_at(&self, position: u64) -> Self {
+        Self { position, ..self.clone() }
+    }
+
     fn size(&self) -> io::Result<u64> {
         match &*self.storage {
             Storage::Memory(bytes) => Ok(bytes.len() as u64),
@@ -88,6 +93,11 @@ pub(crate) fn too_large(bytes_max: u64) -> io::Error {
 }
 
 impl Spool {
+    /// The number of bytes written so far.
+    pub(crate) const fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
     pub(crate) fn finish(self) -> io::Result<Content> {
         match self.target {
             Target::Memory(bytes) => Ok(Content::of_bytes(bytes)),

@@ -122,7 +122,7 @@ async fn form_response_has_flags_and_history() {
     let page = world.get(&format!("/api/v1/stations/{SECOND}/ppwp")).await;
     assert_eq!(
         keys(&page.body),
-        ["station", "contest", "state", "revision", "form", "flags", "history", "attachments"]
+        ["station", "contest", "state", "revision", "form", "contestants", "flags", "history", "attachments"]
     );
     assert_eq!(page.body["form"], misread(91));
     assert_eq!(keys(&page.body["flags"][0]), ["rule", "severity", "message", "fields"]);

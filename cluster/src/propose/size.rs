@@ -46,6 +46,8 @@ fn work_share(command: &Command) -> usize {
             | Amendment::RetireContest { .. }
             | Amendment::RestoreContest(_)
             | Amendment::SetDisqualified { .. }
+            | Amendment::SetCoverage { .. }
+            | Amendment::SetLeftOut { .. }
             | Amendment::DissolveRegion { .. }
             | Amendment::RestoreRegion(_)
             | Amendment::BeginRehearsal => 0,

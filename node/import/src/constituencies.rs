@@ -125,6 +125,7 @@ pub fn read(file: &TableFile) -> Result<BTreeMap<String, ConstituencyEntry>, Fai
     };
     file.rows(&constituencies_shape(), |row| {
         if table::cell::begins_like_sum(row.cell("jenis_dapil")) {
+            file.skip_sum(row);
             return Ok(());
         }
         let kind = kind(row)?;

@@ -15,7 +15,7 @@ use tally::ids::ContestId;
 
 use super::contest_checks::{as_stored, validate};
 use super::contest_matching::{
-    Matches, Resemblance, by_id, by_name, by_number, is_placeholder, numbers, resemblance,
+    self, Matches, Resemblance, by_id, by_name, by_number, is_placeholder, numbers, resemblance,
 };
 
 /// What the stored votes stay with if the file gives a name another number.
@@ -155,8 +155,8 @@ pub(super) fn correction(
     Ok(Correction { before, after, reinstated, disqualified, is_renumbered, warnings })
 }
 
-/// Checks the new name of an option that has votes. Returns a warning if it may be another person's. An unrelated name
-/// needs `--votes-follow`, unless the old one is a placeholder with a number, such as `Paslon 1`.
+/// Checks the new name of an option that has votes. Returns a warning if it may be another person's. An unrelated name,
+/// or a pair with another person, needs `--votes-follow`, unless the old one is a placeholder with a number, such as `Paslon 1`.
 fn check_rename(
     id: ContestId,
     old: &str,
@@ -164,10 +164,12 @@ fn check_rename(
     follow: Option<VotesFollow>,
 ) -> Result<Option<String>, Failure> {
     let resemblance = resemblance(old, new);
-    if resemblance == Resemblance::Unrelated && follow.is_none() && !is_placeholder(old) {
+    let doubtful =
+        if contest_matching::persons(old).is_some() { Resemblance::Related } else { Resemblance::Unrelated };
+    if resemblance <= doubtful && follow.is_none() && !is_placeholder(old) {
         return Err(Failure::precondition(text!(
-            "{id} sudah mempunyai formulir, dan berkas mengganti {old:?} dengan {new:?}. Tidak ada yang disimpan. Tambahkan --votes-follow number jika suaranya memang milik {new:?}",
-            "{id} has forms, and the file replaces {old:?} with {new:?}. Nothing was stored. Add --votes-follow number if the votes belong to {new:?}"
+            "{id} sudah mempunyai formulir, dan berkas mengganti {old:?} dengan {new:?}. Tidak ada yang disimpan. Tambahkan --votes-follow number jika suaranya memang milik {new:?}; untuk pemungutan baru, pakai `rakit setup` atau `rakit contests replace`",
+            "{id} has forms, and the file replaces {old:?} with {new:?}. Nothing was stored. Add --votes-follow number if the votes belong to {new:?}; for a new vote, use `rakit setup` or `rakit contests replace`"
         )));
     }
     Ok((resemblance < Resemblance::Alike).then(|| {

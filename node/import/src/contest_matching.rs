@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api_contract::ballot::ballot;
+use api_contract::labels::SEPARATORS;
 use tally::contest::{ContestOption, same_name};
 
 /// Two names may be the same person's if the shorter one has this many thousandths of its letter pairs in the other.
@@ -89,7 +90,33 @@ pub(super) enum Resemblance {
     Same,
 }
 
+/// A pair resembles another as much as the less similar of its two persons does.
 pub(super) fn resemblance(one: &str, other: &str) -> Resemblance {
+    match persons(one).zip(persons(other)) {
+        Some((one, other)) if !same_name(&one.concat(), &other.concat()) => {
+            of_person(one[0], other[0]).min(of_person(one[1], other[1]))
+        }
+        Some(_) | None => of_names(one, other),
+    }
+}
+
+/// The candidate and the running mate, if the name is a pair's.
+pub(super) fn persons(name: &str) -> Option<[&str; 2]> {
+    SEPARATORS.iter().find_map(|separator| name.split_once(separator)).map(<[&str; 2]>::from)
+}
+
+/// Relatives share most of a name, so only one wrong letter counts as a typing error.
+fn of_person(one: &str, other: &str) -> Resemblance {
+    let [bare_one, bare_other] = [one, other].map(|name| without_titles(name).to_lowercase());
+    match of_names(one, other) {
+        Resemblance::Same => Resemblance::Same,
+        _ if strsim::osa_distance(&bare_one, &bare_other) <= 1 => Resemblance::Alike,
+        Resemblance::Alike | Resemblance::Related => Resemblance::Related,
+        Resemblance::Unrelated => Resemblance::Unrelated,
+    }
+}
+
+fn of_names(one: &str, other: &str) -> Resemblance {
     let (bare_one, bare_other) = (without_titles(one), without_titles(other));
     if same_name(one, other) || (!bare_one.is_empty() && same_name(&bare_one, &bare_other)) {
         return Resemblance::Same;
@@ -149,6 +176,20 @@ mod tests {
         assert_eq!(resemblance("Budi", "Dr.H. Budi, S.H., M.Si."), Resemblance::Same);
         for (one, other) in [("A. Rahman", "M. Rahman"), ("Dr.Budi Santoso", "H.Agus Santoso")] {
             assert_ne!(resemblance(one, other), Resemblance::Same, "{one} and {other}");
+        }
+    }
+
+    #[test]
+    fn pair_with_one_other_person_is_another_pair() {
+        let stored = "H. Ahmad Fauzi - Siti Aminah";
+        for (listed, expected) in [
+            ("Ahmad Fauzi, S.H. & Hj. Siti Aminah", Resemblance::Same),
+            ("H. Ahmad Fauzi - Siti Amnah", Resemblance::Alike),
+            ("H. Ahmad Fauzan - Siti Aminah", Resemblance::Related),
+            ("H. Ahmad Fauzi - Dewi Lestari", Resemblance::Unrelated),
+            ("Siti Aminah - H. Ahmad Fauzi", Resemblance::Unrelated),
+        ] {
+            assert_eq!(resemblance(stored, listed), expected, "{listed}");
         }
     }
 

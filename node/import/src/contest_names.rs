@@ -5,7 +5,7 @@ use tally::election::Kind;
 use tally::region::{Level, RegionCode};
 
 /// Within a province, the numbers of cities begin here. Those of regencies are lower.
-const CITY_FIRST: u64 = 71;
+pub(crate) const CITY_FIRST: u64 = 71;
 /// Words that stay in capitals.
 const ACRONYMS: [&str; 7] = ["DKI", "DI", "DIY", "DK", "NTB", "NTT", "PSU"];
 

@@ -54,6 +54,18 @@ fn too_many(region: RegionCode) -> table::Cause {
     )
 }
 
+fn votes_of(contestants: &[EarlierContestant]) -> u64 {
+    contestants.iter().map(|one| u64::from(one.votes)).sum()
+}
+
+fn wrong_sum(row: &Row, sum: u64) -> Fault {
+    let cause = text!(both:
+        "tampak seperti jumlah, tetapi baris di atasnya berjumlah {sum}; periksa baris itu, atau hapus baris ini",
+        "looks like a sum, but the rows above it add up to {sum}; check them, or remove this row"
+    );
+    row.fault("peserta", cause)
+}
+
 /// Reads the whole file. Returns the totals, and for each region the line where it first appears. A repeated row counts
 /// once. Rows for sums and rows for invalid votes are skipped.
 ///
@@ -64,28 +76,39 @@ pub fn read(
     numbers: &BTreeSet<u32>,
 ) -> Result<(Totals, BTreeMap<RegionCode, u64>), Failure> {
     let (mut totals, mut lines) = (Totals::new(), BTreeMap::new());
+    // The numbers of the skipped rows since the last contestant. A total may include one of them, the invalid votes.
+    let mut skipped = Vec::new();
     file.rows(&shape(), |row| {
         if table::cell::is_sum_label(row.cell("peserta")) {
-            return Ok(());
+            file.skip_sum(row);
+            let Ok((region, label)) = contestant(row) else { return Ok(()) };
+            let sum = totals.get(&region).map(|known| votes_of(known));
+            let is_total = ["jumlah", "total"].contains(&table::normalised(&label.name).as_str());
+            let rest = sum.and_then(|sum| u64::from(label.votes).checked_sub(sum));
+            skipped.push(u64::from(label.votes));
+            return match sum {
+                Some(sum) if is_total && !rest.is_some_and(|rest| rest == 0 || skipped.contains(&rest)) => {
+                    Err(wrong_sum(row, sum))
+                }
+                Some(_) | None => Ok(()),
+            };
         }
+        skipped.clear();
         let (region, contestant) = contestant(row)?;
         if contestant.number_now.is_some_and(|number| !numbers.is_empty() && !numbers.contains(&number)) {
-            return Err(row.fault("nomor_sekarang", text!(both:
-                "bukan nomor urut di pemilihan ini; perbaiki, atau kosongkan",
-                "is no ballot number of this contest; correct it, or leave it empty"
-            )));
+            return Err(row.fault(
+                "nomor_sekarang",
+                text!(both:
+                    "bukan nomor urut di pemilihan ini; perbaiki, atau kosongkan",
+                    "is no ballot number of this contest; correct it, or leave it empty"
+                ),
+            ));
         }
         let known = totals.entry(region).or_default();
         if table::cell::begins_like_sum(&contestant.name) {
-            let sum: u64 = known.iter().map(|other| u64::from(other.votes)).sum();
-            if sum == u64::from(contestant.votes) {
-                return Ok(());
-            }
-            let cause = text!(both:
-                "tampak seperti jumlah, tetapi baris di atasnya berjumlah {sum}; hapus baris ini, atau ganti namanya",
-                "looks like a sum, but the rows above it add up to {sum}; remove this row, or rename it"
-            );
-            return Err(row.fault("peserta", cause));
+            let sum = votes_of(known);
+            file.skip_sum(row);
+            return if sum == u64::from(contestant.votes) { Ok(()) } else { Err(wrong_sum(row, sum)) };
         }
         let position = known.iter().position(|other| same_name(&other.name, &contestant.name));
         let first_line =
@@ -207,6 +230,7 @@ mod tests {
         let text =
             "kode,peserta,suara\n31,A,6\n31,Tidak,4\n31,JUMLAH,10\n31,Suara tidak sah,1\n31,Total DKI,10\n";
         assert!(votes(&text.replace("DKI,10", "DKI,9")).unwrap_err().text.contains("add up to 10"));
+        assert!(votes(&text.replace("JUMLAH,10", "JUMLAH,15")).unwrap_err().text.contains("add up to 10"));
         assert_eq!(votes(text).unwrap()[1], ("31".to_owned(), vec![6, 4]));
     }
 

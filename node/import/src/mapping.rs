@@ -5,7 +5,9 @@ use std::path::Path;
 
 use node_client::table_file::read_text;
 use node_setup::failure::Failure;
+use node_setup::text;
 use serde::Deserialize;
+use table::{Column, Shape, heading_key};
 
 const FILE_BYTES_MAX: u64 = 32 << 20;
 /// The separator used to join the cells of several columns into one key.
@@ -74,4 +76,42 @@ impl Mapping {
         let text = read_text(path, FILE_BYTES_MAX)?;
         toml::from_str(&text).map_err(|error| Failure::usage(format!("{}: {error}", path.display())))
     }
+
+    /// Gives the columns of `shape` the headings that `[columns]` has for them. An empty heading leaves a column out.
+    pub fn rename(&self, mut shape: Shape) -> Shape {
+        for (name, origins) in &self.columns {
+            if let Some(column) = shape.columns.iter_mut().find(|column| is_named(column, name)) {
+                let heading = origins.all().first().cloned().unwrap_or_default();
+                column.required |= !heading.is_empty();
+                column.mapped = Some(heading);
+            }
+        }
+        shape
+    }
+
+    /// Refuses an entry of `[columns]` that [`Self::rename`] could apply to none of `shapes`.
+    pub fn check_names(&self, shapes: &[&Shape]) -> Result<(), Failure> {
+        let columns = || shapes.iter().flat_map(|shape| &shape.columns);
+        for (name, origins) in &self.columns {
+            if !columns().any(|column| is_named(column, name)) {
+                let known = columns().filter_map(|column| column.names.first().cloned());
+                let known = known.collect::<Vec<_>>().join(", ");
+                return Err(Failure::usage(text!(
+                    "--columns: tabel ini tidak punya kolom {name:?}; pilih dari: {known}",
+                    "--columns: this table has no column {name:?}; choose from: {known}"
+                )));
+            }
+            if origins.all().len() > 1 {
+                return Err(Failure::usage(text!(
+                    "--columns: {name:?} tidak dapat dijumlahkan dari beberapa kolom; sebutkan satu",
+                    "--columns: {name:?} cannot be added up from several columns; name one"
+                )));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn is_named(column: &Column, name: &str) -> bool {
+    column.names.iter().any(|known| heading_key(known) == heading_key(name))
 }

@@ -152,6 +152,13 @@ impl Profiles {
         Ok(())
     }
 
+    /// Moves a contest's profiles to the identifier that it has in the cluster.
+    pub fn rename_contest(&mut self, listed: &str, stored: &str) {
+        if let Some(entries) = self.contests.remove(listed) {
+            self.contests.insert(stored.to_owned(), entries);
+        }
+    }
+
     /// Uploads the portraits and stores the profiles. The contests must be stored already.
     pub async fn store(&self, client: &Client) -> Result<Defined, Failure> {
         self.send(client).await.map_err(|mut failure| {

@@ -71,7 +71,7 @@ pub fn reject_orphans(
         *unreported.entry(&cause.english).or_default() += 1;
     }
     for row in file.table(shape)?.flatten() {
-        let Some(cause) = comparison.orphans.get(&row.line()) else { continue };
+        let Some(cause) = comparison.orphans.get(&row.position()) else { continue };
         let mut reject = Reject::of(&row, &row.fault(0, cause.clone()));
         match unreported.remove(cause.english.as_str()) {
             Some(rows @ 2..) => reject

@@ -20,6 +20,9 @@ const LISTED_MAX: usize = 10_000;
 
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Reject {
+    /// The sheet, if the workbook has several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sheet: Option<String>,
     pub line: u64,
     /// The row's station, region or account, as written in the file.
     pub key: String,
@@ -41,7 +44,7 @@ impl Reject {
     pub fn of(row: &Row, fault: &Fault) -> Self {
         let (column, value) = fault.cell.as_deref().cloned().unzip();
         let key: String = row.cell(0).chars().filter(|letter| !letter.is_control()).take(64).collect();
-        let message = localised(&fault.message()).to_owned();
+        let message = localised(&row.header().locate(fault.clone()).message()).to_owned();
         let message = if key.is_empty() || value.as_ref() == Some(&key) {
             message
         } else {
@@ -49,6 +52,7 @@ impl Reject {
         };
         let expected = localised(&fault.cause).to_owned();
         Self {
+            sheet: row.header().sheet().map(str::to_owned),
             line: fault.line.unwrap_or(row.line()),
             key,
             column,
@@ -65,6 +69,8 @@ pub struct Rejects {
     /// Paths to try for the rejects file, in order of preference. If empty, no file is written.
     paths: Vec<PathBuf>,
     file: Option<(PathBuf, csv::Writer<File>)>,
+    /// The headings that were written last.
+    names: Vec<String>,
     listed: Vec<Reject>,
     count: u64,
 }
@@ -102,7 +108,7 @@ impl Rejects {
             None if dry_run => Vec::new(),
             None => sibling.into_iter().chain([name]).collect(),
         };
-        Ok(Self { paths, file: None, listed: Vec::new(), count: 0 })
+        Ok(Self { paths, file: None, names: Vec::new(), listed: Vec::new(), count: 0 })
     }
 
     pub fn add(&mut self, row: &Row, fault: &Fault) -> Result<(), Failure> {
@@ -115,9 +121,14 @@ impl Rejects {
             self.file = self.begin(row).map_err(unwritable)?;
         }
         if let Some((_, writer)) = &mut self.file {
-            rows.iter()
-                .try_for_each(|row| writer.write_record(row.reject(&reject.message)))
-                .map_err(unwritable)?;
+            for row in rows {
+                // Sheets may order their columns differently.
+                if self.names != row.header().names {
+                    self.names.clone_from(&row.header().names);
+                    writer.write_record(row.reject_header()).map_err(unwritable)?;
+                }
+                writer.write_record(row.reject(&reject.message)).map_err(unwritable)?;
+            }
         }
         self.count += 1;
         if self.listed.len() < LISTED_MAX {
@@ -132,9 +143,8 @@ impl Rejects {
         let (path, mut file) = first.or_else(|error| attempts.next().unwrap_or(Err(error)))?;
         io::Write::write_all(&mut file, "\u{feff}".as_bytes())?;
         // Use the input's separator: it decides whether a dot in a number is a decimal point or groups thousands.
-        let mut writer =
+        let writer =
             csv::WriterBuilder::new().delimiter(row.header().separator).flexible(true).from_writer(file);
-        writer.write_record(row.reject_header())?;
         Ok(Some((path, writer)))
     }
 

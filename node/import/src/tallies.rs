@@ -68,12 +68,14 @@ pub struct Import<'i> {
     /// The station of each row that duplicates an earlier row. A duplicate is counted as unchanged only if its station
     /// is in `stored`.
     repeated: Vec<StationCode>,
+    /// The cells and causes of the rows that name no station. The terminal shows each once.
+    unknown: BTreeSet<(Option<String>, String)>,
 }
 
 impl<'i> Import<'i> {
     pub fn new(rejects: &'i mut Rejects, progress: &'i ProgressBar) -> Self {
-        let (summary, changes, stored, repeated) = Default::default();
-        Self { summary, changes, rejects, progress, stored, repeated }
+        let (summary, changes, stored, repeated, unknown) = Default::default();
+        Self { summary, changes, rejects, progress, stored, repeated, unknown }
     }
 
     /// Sends all forms of a file.
@@ -127,6 +129,7 @@ impl<'i> Import<'i> {
     ) -> Result<bool, Failure> {
         while batch.len() < size {
             let Some(Entry { rows, content }) = entries.next().transpose()? else { return Ok(false) };
+            let lacks_station = matches!(content, Content::WrongStation(_));
             let (code, rule, fault) = match content {
                 Content::Form(station, form) => {
                     batch.push(sender.submission(rows, station, &form));
@@ -146,7 +149,10 @@ impl<'i> Import<'i> {
                 Content::Held(fault) => ("held-at-source", None, fault),
                 Content::Malformed(fault) => ("bad-request", None, fault),
             };
-            let reject = rows.first().map(|row| Reject::of(row, &fault));
+            let mut reject = rows.first().map(|row| Reject::of(row, &fault));
+            if let Some(reject) = reject.as_mut().filter(|_| lacks_station) {
+                reject.is_repeat = !self.unknown.insert((reject.value.clone(), reject.expected.clone()));
+            }
             self.count(Outcome::refused(code, rule.into_iter().map(str::to_owned).collect(), rows, reject))?;
         }
         Ok(true)

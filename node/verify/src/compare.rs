@@ -196,7 +196,9 @@ pub(crate) fn compare(
     is_rehearsal: bool,
     findings: &mut Findings,
 ) {
-    if page.is_rehearsal != is_rehearsal && page.index > 0 {
+    // The log of a rehearsal begins with the real forms of closed contests.
+    let is_closed = ballots.contest(page.contest).is_some_and(|contest| contest.status.retired);
+    if page.is_rehearsal != is_rehearsal && page.index > 0 && (page.is_rehearsal || !is_closed) {
         let path = page.path();
         if page.is_rehearsal {
             // Not a fault: a cache may still serve a page from a rehearsal after that rehearsal's log was removed.

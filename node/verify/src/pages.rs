@@ -174,6 +174,7 @@ pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), M
     });
     let agrees = |of: &Progress| {
         of.counted.is_none_or(|counted| Some(counted) == of.reported.checked_sub(of.held))
+            && of.counted_basis_points.is_none_or(|share| Some(share.into()) == progress_share(of))
             && of.missing.is_none_or(|missing| Some(missing) == of.stations.checked_sub(of.reported))
     };
     let [reported, stations, flagged, registered] = counts(&page.progress);
@@ -200,6 +201,18 @@ pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), M
     Ok(())
 }
 
+/// Hundredths of a percent, rounded half up. `None` if `whole` is 0.
+fn basis_points(part: u64, whole: u128) -> Option<u128> {
+    (u128::from(part) * 20_000 + whole).checked_div(2 * whole)
+}
+
+/// The share of stations that are in the sums. It is 0 or 100 % only if it is so exactly.
+fn progress_share(progress: &Progress) -> Option<u128> {
+    let counted = progress.reported.checked_sub(progress.held)?;
+    let most = if counted < progress.stations { 9_999 } else { 10_000 };
+    Some(basis_points(counted, progress.stations.into())?.clamp((counted > 0).into(), most))
+}
+
 /// Whether `contestants` repeats the totals: each option at most once, and all votes. A directory of release 0.4.0
 /// lists none.
 fn contestants_agree(page: &ResultsPage) -> bool {
@@ -207,10 +220,12 @@ fn contestants_agree(page: &ResultsPage) -> bool {
         page.totals.counted().0.iter().map(|(id, votes)| (id, u128::from(*votes))).collect();
     let whole: u128 = left.values().sum();
     let each = page.contestants.iter().all(|one| {
-        let votes: Option<u128> = one.candidates.iter().chain([&one.id]).map(|id| left.remove(id)).sum();
-        // Hundredths of a percent, rounded half up.
-        let share = (u128::from(one.votes) * 20_000 + whole).checked_div(2 * whole);
-        votes == Some(one.votes.into()) && share == one.share_basis_points.map(u128::from)
+        let ids = || one.candidates.iter().chain([&one.id]);
+        let votes: Option<u128> = ids().map(|id| left.remove(id)).sum();
+        let on_forms = || ids().map(|id| page.totals.votes.of(id).map(u128::from)).sum::<Option<u128>>();
+        votes == Some(one.votes.into())
+            && one.votes_on_forms.is_none_or(|shown| on_forms() == Some(shown.into()))
+            && basis_points(one.votes, whole) == one.share_basis_points.map(u128::from)
     });
     page.contestants.is_empty() || (each && left.values().all(|votes| *votes == 0))
 }

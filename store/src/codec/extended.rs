@@ -1,17 +1,20 @@
 //! Encodes rows that have extra fields. Feature level 4 adds an extra field to the ledger, regions, stations and
 //! contests. Level 9 adds one to accounts, and a second one to the ledger and contests. Level 10 adds one to the
-//! choice of storage and to events, and a third one to contests.
+//! choice of storage and to events, and a third one to contests. Level 11 adds more to the ledger and to contests.
 //!
 //! Invariant: a row whose extra fields have their default values is written in format 1, so earlier releases can read
 //! it and get the same hash. Format 2 is format 1 followed by the first extra field. Format 3 is for rows that use the
-//! second extra field, and format 4 for those that use the third.
+//! second extra field, format 4 for those that use the third, and format 5 for those that use a field of level 11.
 
-use tally::contest::Contest;
+use tally::contest::{Contest, ContestStatus};
 use tally::ids::LogTime;
+use tally::phases::Phases;
 use tally::row::Ledger;
 
 use super::frame::{CodecError, Decode, Encode, Format, Stored, seal, unseal};
-use super::v1::{ContestStatusV1, ContestV1, DisqualificationV1, LedgerV1, MasterDataV1};
+use super::v1::{
+    ContestStatusV1, ContestStatusV2, ContestV1, DisqualificationV1, LedgerV1, MasterDataV1, PhasesV1,
+};
 
 pub(super) fn seal_extended<S: Encode, F: Default + PartialEq, X: Encode + Stored<F>>(
     row: S,
@@ -35,6 +38,12 @@ pub(super) fn unseal_extended<T, S: Decode<()> + Stored<T>, F, X: Decode<()> + S
 }
 
 pub(super) fn seal_ledger(row: &Ledger) -> Vec<u8> {
+    let master_data = &row.master_data;
+    if master_data.phases != Phases::default() {
+        let ended_at = master_data.rehearsal_ended_at.map(|at| at.0);
+        let phases = PhasesV1::of(&master_data.phases);
+        return seal(Format::RowV5, &(LedgerV1::of(row), MasterDataV1::of(master_data), ended_at, phases));
+    }
     match row.master_data.rehearsal_ended_at {
         None => seal_extended::<_, _, MasterDataV1>(LedgerV1::of(row), &row.master_data),
         Some(at) => seal(Format::RowV3, &(LedgerV1::of(row), MasterDataV1::of(&row.master_data), at.0)),
@@ -42,6 +51,14 @@ pub(super) fn seal_ledger(row: &Ledger) -> Vec<u8> {
 }
 
 pub(super) fn unseal_ledger(frame: &[u8]) -> Result<Ledger, CodecError> {
+    if row_format(frame) == Format::RowV5 {
+        let (row, master_data, ended_at, phases) =
+            unseal::<(LedgerV1, MasterDataV1, Option<u64>, PhasesV1)>(Format::RowV5, frame)?;
+        let mut row = Ledger { master_data: master_data.restore()?, ..row.restore()? };
+        row.master_data.rehearsal_ended_at = ended_at.map(LogTime);
+        row.master_data.phases = phases.restore()?;
+        return Ok(row);
+    }
     if row_format(frame) != Format::RowV3 {
         return unseal_extended::<Ledger, LedgerV1, _, MasterDataV1>(frame, |row| &mut row.master_data);
     }
@@ -52,6 +69,10 @@ pub(super) fn unseal_ledger(frame: &[u8]) -> Result<Ledger, CodecError> {
 }
 
 pub(super) fn seal_contest(row: &Contest) -> Vec<u8> {
+    let ContestStatus { closing, is_final, coverage, left_out, .. } = &row.status;
+    if *closing > 0 || *is_final || coverage.is_some() || !left_out.is_empty() {
+        return seal(Format::RowV5, &(ContestV1::of(row), ContestStatusV2::of(&row.status)));
+    }
     let marks = Vec::<DisqualificationV1>::of(&row.status.disqualified);
     if let Some(spares) = row.status.spare_per_mille {
         return seal(Format::RowV4, &(ContestV1::of(row), ContestStatusV1::of(&row.status), marks, spares));
@@ -65,6 +86,10 @@ pub(super) fn seal_contest(row: &Contest) -> Vec<u8> {
 pub(super) fn unseal_contest(frame: &[u8]) -> Result<Contest, CodecError> {
     type Version3 = (ContestV1, ContestStatusV1, Vec<DisqualificationV1>);
     let format = row_format(frame);
+    if format == Format::RowV5 {
+        let (row, status) = unseal::<(ContestV1, ContestStatusV2)>(format, frame)?;
+        return Ok(Contest { status: status.restore()?, ..row.restore()? });
+    }
     let ((row, status, marks), spares) = if format == Format::RowV4 {
         unseal::<(Version3, u32)>(format, frame).map(|(fields, spares)| (fields, Some(spares)))?
     } else if format == Format::RowV3 {
@@ -81,6 +106,6 @@ pub(super) fn unseal_contest(frame: &[u8]) -> Result<Contest, CodecError> {
 /// The format of a row, from its first byte. An unknown byte is treated as format 1, and the format check later rejects
 /// the frame.
 pub(super) fn row_format(frame: &[u8]) -> Format {
-    let later = [Format::RowV2, Format::RowV3, Format::RowV4];
+    let later = [Format::RowV2, Format::RowV3, Format::RowV4, Format::RowV5];
     later.into_iter().find(|format| frame.first() == Some(&format.byte())).unwrap_or(Format::RowV1)
 }

@@ -21,6 +21,7 @@ use tally::command::Proposal;
 use tally::organiser::{Organiser, Profile};
 use tally::outcome::Answer;
 use tally::region::Region;
+use tally::removed::RemovedForm;
 use tally::row::{Row, RowKey};
 use tally::station::{Event, Station};
 use tally::storage::StorageChoice;
@@ -79,7 +80,9 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Tally(row) | Row::SetAside(row) => seal(Format::RowV1, &v1::TallyV1::of(row)),
         Row::Event(row) => seal_extended::<_, _, Option<v1::ImportMarkV1>>(v1::EventV1::of(row), &row.import),
         Row::Aggregate(row) => seal(Format::RowV1, &v1::AggregateV1::of(row)),
-        Row::Change(row) | Row::Attachment(row) => seal(Format::RowV1, &v1::ChangeV1::of(row)),
+        Row::Change(row) | Row::Attachment(row) | Row::Confirmation(row) => {
+            seal(Format::RowV1, &v1::ChangeV1::of(row))
+        }
         Row::Request(row) => seal(Format::RowV1, &v1::RequestRecordV1::of(row)),
         Row::RequestQueue(row) => seal(Format::RowV1, &v1::QueuedRequestV1::of(row)),
         Row::Neighbourhood(row) => seal(Format::RowV1, &v1::NeighbourhoodV1::of(row)),
@@ -100,6 +103,10 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Sites(row) => seal(Format::RowV1, &v1::SitesV1::of(row)),
         Row::Organiser(row) => seal(Format::RowV1, &v1::OrganiserV1::of(&**row)),
         Row::Profiles(row) => seal(Format::RowV1, &row.iter().map(v1::ProfileV1::of).collect::<Vec<_>>()),
+        Row::PastRegion(row) => seal(Format::RowV1, &Option::<v1::PastRegionV1>::of(row)),
+        Row::PastStation(row) => seal(Format::RowV1, &Option::<v1::PastStationV1>::of(row)),
+        Row::Confirmers(row) => seal(Format::RowV1, &Vec::<[u8; 8]>::of(row)),
+        Row::Removed(row) => seal(Format::RowV1, &v1::RemovedFormV1::of(&**row)),
         Row::Node(row) => seal(Format::RowV1, &v1::NodeReleaseV1::of(row)),
     }
 }
@@ -165,6 +172,11 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
         RowKey::Sites => Row::Sites(row_v1::<v1::SitesV1, _>(bytes)?),
         RowKey::Organiser => Row::Organiser(row_v1::<v1::OrganiserV1, Organiser>(bytes)?.into()),
         RowKey::Profiles(_) => Row::Profiles(row_v1::<Vec<v1::ProfileV1>, Vec<Profile>>(bytes)?.into()),
+        RowKey::PastRegion(..) => Row::PastRegion(row_v1::<Option<v1::PastRegionV1>, _>(bytes)?),
+        RowKey::PastStation(..) => Row::PastStation(row_v1::<Option<v1::PastStationV1>, _>(bytes)?),
+        RowKey::Confirmers(..) => Row::Confirmers(row_v1::<Vec<[u8; 8]>, _>(bytes)?),
+        RowKey::Confirmation(..) => Row::Confirmation(row_v1::<v1::ChangeV1, _>(bytes)?),
+        RowKey::Removed(_) => Row::Removed(row_v1::<v1::RemovedFormV1, RemovedForm>(bytes)?.into()),
         RowKey::Node(_) => Row::Node(row_v1::<v1::NodeReleaseV1, _>(bytes)?),
         RowKey::Complaint(..) => Row::Complaint(row_v1::<v1::ComplaintV1, _>(bytes)?),
         RowKey::Complaints(..) => Row::Complaints(row_v1::<v1::ComplaintsV1, _>(bytes)?),

@@ -76,6 +76,11 @@ impl FindingsByKind {
             | RowKey::Sites
             | RowKey::Organiser
             | RowKey::Profiles(_)
+            | RowKey::PastRegion(..)
+            | RowKey::PastStation(..)
+            | RowKey::Removed(_)
+            | RowKey::Confirmers(..)
+            | RowKey::Confirmation(..)
             | RowKey::Node(_) => {}
         }
     }

@@ -80,6 +80,11 @@ impl DirtyRegions {
             | RowKey::Storage
             | RowKey::Sites
             | RowKey::Import(..)
+            | RowKey::PastRegion(..)
+            | RowKey::PastStation(..)
+            | RowKey::Removed(_)
+            | RowKey::Confirmers(..)
+            | RowKey::Confirmation(..)
             | RowKey::Complaint(..) => {}
         }
     }

@@ -69,12 +69,17 @@ pub(crate) fn bucket_of(key: &RowKey) -> usize {
         | RowKey::Attachment(_)
         | RowKey::Audit(..)
         | RowKey::Amendment(..)
+        | RowKey::Removed(_)
+        | RowKey::Confirmers(..)
+        | RowKey::Confirmation(..)
         | RowKey::Import(..) => 1,
         RowKey::Request(..) | RowKey::RequestQueue(_) => 2,
-        RowKey::Region(region) | RowKey::Aggregate(_, region) | RowKey::Neighbourhood(_, region) => {
-            bucket_of_region(*region)
-        }
+        RowKey::Region(region)
+        | RowKey::PastRegion(region, _)
+        | RowKey::Aggregate(_, region)
+        | RowKey::Neighbourhood(_, region) => bucket_of_region(*region),
         RowKey::Station(station)
+        | RowKey::PastStation(station, _)
         | RowKey::Tally(_, station)
         | RowKey::SetAside(_, station)
         | RowKey::Event(_, station, _)

@@ -6,8 +6,9 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::contest::Contest;
+use crate::contest::{Contest, PartialCoverage};
 use crate::ids::{ContestId, LogTime};
+use crate::phases::{PHASES_LEVEL, Phases};
 use crate::region::{RegionCode, StationCode};
 
 pub use crate::contest::ContestStatus;
@@ -51,7 +52,7 @@ pub enum Amendment {
     },
     /// Opens a dissolved region again.
     RestoreRegion(RegionCode),
-    /// Begins a rehearsal. The cluster must not have any forms yet.
+    /// Begins a rehearsal. No open contest may have a form, and the poll day must not have begun.
     BeginRehearsal,
     /// Stops a rehearsal and removes one batch of its forms. The caller must repeat the command until the outcome
     /// reports no change.
@@ -63,11 +64,21 @@ pub enum Amendment {
         /// True disqualifies the option; false reinstates it.
         disqualified: bool,
     },
+    /// States that the register has only a part of a contest's voters. `None` states that it has all.
+    SetCoverage { contest: ContestId, coverage: Option<PartialCoverage> },
+    /// Leaves a station out of one contest, or takes it in again.
+    SetLeftOut { contest: ContestId, station: StationCode, left_out: bool },
 }
 
 impl Amendment {
     pub const fn level_required(&self) -> u32 {
-        if matches!(self, Self::SetDisqualified { .. }) { DISQUALIFICATION_LEVEL } else { AMENDMENTS_LEVEL }
+        if matches!(self, Self::SetCoverage { .. } | Self::SetLeftOut { .. }) {
+            PHASES_LEVEL
+        } else if matches!(self, Self::SetDisqualified { .. }) {
+            DISQUALIFICATION_LEVEL
+        } else {
+            AMENDMENTS_LEVEL
+        }
     }
 }
 
@@ -103,6 +114,18 @@ pub enum Obstacle {
     EntryFull,
     /// The item alone needs more than [`crate::work::ITEM_WORK_MAX`].
     TooMuchWork,
+    /// The form came before its contest's poll day, and no rehearsal can run.
+    BeforePoll,
+    /// The poll day has begun, but the count is not open yet. This answer is not stored under the request key.
+    CountOpening,
+    /// A rehearsal cannot begin: the poll day has.
+    PollBegun,
+    /// The contest has real forms, so a poll day in the future is a new vote.
+    NewVote,
+    /// The closed contest cannot open again: its stations have changed, or the next election's rehearsal runs.
+    ClosedForGood,
+    /// The station cannot be left out of the contest, because it has a form there.
+    StationHasForm,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -147,6 +170,7 @@ pub struct MasterData {
     pub first_valid_request: u64,
     /// When the last rehearsal ended. A form with an earlier `observed_at` is a rehearsal form, even if not marked so.
     pub rehearsal_ended_at: Option<LogTime>,
+    pub phases: Phases,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -161,6 +185,11 @@ impl MasterData {
     /// Whether the forms of a rehearsal are being removed.
     pub fn clearing(&self) -> bool {
         self.rehearsal.is_some_and(|rehearsal| rehearsal.cleared_index.is_some())
+    }
+
+    /// Whether the poll day has work for [`Amendment::EndRehearsal`], which the leader then proposes by itself.
+    pub fn is_count_opening(&self, now: LogTime) -> bool {
+        self.phases.poll_has_begun(now) && (self.rehearsal.is_some() || self.phases.unchecked > 0)
     }
 }
 

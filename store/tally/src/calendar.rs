@@ -61,6 +61,12 @@ impl Zone {
             Self::East => 9,
         }
     }
+
+    /// The moment at which the zone's clocks show `hour`:00 on `day`; `None` if that is before 1970.
+    pub fn hour(self, day: Day, hour: u8) -> Option<LogTime> {
+        let as_if_utc = u64::from(day.0) * DAY_MS + u64::from(hour) * HOUR_MS;
+        as_if_utc.checked_sub(u64::from(self.hours()) * HOUR_MS).map(LogTime)
+    }
 }
 
 /// The moment at which a station's local clock shows `hour`:00 on `day`. `None` for stations abroad, which vote on
@@ -69,9 +75,7 @@ pub fn local_hour(station: StationCode, day: Day, hour: u8) -> Option<LogTime> {
     if station.abroad() {
         return None;
     }
-    let zone = u64::from(Zone::of(station.village()).hours());
-    let as_if_utc = u64::from(day.0) * DAY_MS + u64::from(hour) * HOUR_MS;
-    as_if_utc.checked_sub(zone * HOUR_MS).map(LogTime)
+    Zone::of(station.village()).hour(day, hour)
 }
 
 #[cfg(test)]

@@ -7,15 +7,16 @@ use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::calendar::Day;
+use crate::calendar::{Day, Zone};
 use crate::flag::RuleId;
-use crate::ids::ContestId;
+use crate::ids::{ContestId, LogTime};
 pub use crate::options::ContestOption;
 use crate::options::Options;
 use crate::region::{RegionCode, StationCode};
 
 pub const OPTIONS_MAX: usize = 2_000;
 pub const CONTEST_REGIONS_MAX: usize = 1_000;
+pub const LEFT_OUT_MAX: usize = 1_000;
 /// From this feature level on, a new contest gets the spare ballot papers of its kind.
 pub const SPARES_LEVEL: u32 = 10;
 /// Spare ballot papers of a general election, in thousandths of the voter list.
@@ -51,6 +52,15 @@ pub struct Disqualification {
     pub reason: String,
 }
 
+/// How much of a contest's electorate the register has, if that is not all of it.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct PartialCoverage {
+    /// The villages that have a station. If these are all, the register has only some of their stations.
+    pub villages: u32,
+    /// All villages of the electorate.
+    pub villages_all: u32,
+}
+
 /// The status of a contest after amendments.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct ContestStatus {
@@ -63,6 +73,14 @@ pub struct ContestStatus {
     /// The spare ballot papers that R15 allows, if they differ from those of a general election. Requires feature
     /// level 10.
     pub spare_per_mille: Option<u32>,
+    /// The number of the closing that retired the contest. Its pages show the register as it was then. This field and
+    /// the following ones require feature level 11.
+    pub closing: u32,
+    /// Whether a station of the retired contest's forms has since been withdrawn, restored or moved.
+    pub is_final: bool,
+    pub coverage: Option<PartialCoverage>,
+    /// The stations in the contest's regions that take no part in it, in order.
+    pub left_out: Vec<StationCode>,
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -72,7 +90,7 @@ pub struct Contest {
     pub name: String,
     /// The kind of election: `ppwp`, `pdpr`, `pdpd`, `pdprdp`, `pdprdk`, `pkwkp` or `pkwkk`.
     pub kind: String,
-    /// The regions where the contest is held. Every station in them takes part.
+    /// The regions where the contest is held. Every station in them takes part, unless it is left out.
     pub regions: Vec<RegionCode>,
     /// Whether officers may omit parts of the form. Used for imports of older feeds.
     pub partial_forms: bool,
@@ -80,7 +98,7 @@ pub struct Contest {
     pub photo_required: bool,
     /// Whether a correction requires a reason.
     pub reason_required: bool,
-    /// Polling day, if known. Used by R28.
+    /// Polling day, if known. Earlier forms are practice.
     pub poll_day: Option<Day>,
     pub options: Options,
     /// Rules that do not apply in some regions.
@@ -107,7 +125,18 @@ impl Contest {
     }
 
     pub fn held_at(&self, station: StationCode) -> bool {
-        self.regions.iter().any(|region| region.contains(station.village()))
+        self.regions.iter().any(|region| region.contains(station.village())) && !self.leaves_out(station)
+    }
+
+    pub fn leaves_out(&self, station: StationCode) -> bool {
+        self.status.left_out.binary_search(&station).is_ok()
+    }
+
+    /// The moment at which the poll day begins in the easternmost of the contest's regions.
+    pub fn poll_begins_at(&self) -> Option<LogTime> {
+        let zone =
+            |region: &RegionCode| if *region == RegionCode::NATION { Zone::East } else { Zone::of(*region) };
+        self.regions.iter().map(zone).max_by_key(|zone| zone.hours())?.hour(self.poll_day?, 0)
     }
 
     /// Whether this contest is held in all or part of a region. The region need not have stations.

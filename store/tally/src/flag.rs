@@ -48,6 +48,9 @@ pub const SAME_ELSEWHERE: RuleId = RuleId(26);
 /// R27: the correction needs a second person's approval.
 pub const LARGE_CHANGE: RuleId = RuleId(27);
 
+/// R28: the form came before the polls closed.
+pub(crate) const COUNTED_EARLY: RuleId = RuleId(28);
+
 /// R31: the form was sent before its photos. By confirming this rule, an officer declares that the photos will follow.
 pub const PHOTOS_FOLLOW: RuleId = RuleId(31);
 

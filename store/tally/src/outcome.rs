@@ -178,6 +178,7 @@ impl Refusal {
             }
             Self::IdempotencyMismatch => "idempotency-mismatch",
             Self::StaleRevision { .. } => "stale-revision",
+            Self::Obstructed(Obstacle::CountOpening) => "overloaded",
             Self::InvalidState { .. }
             | Self::AlreadyFounded
             | Self::ComplaintAnswered

@@ -1,7 +1,9 @@
 //! The rows of the state and their keys. Applying a command reads and changes only these rows.
 
+use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 
 use crate::account::{Account, Session};
 use crate::aggregate::Aggregate;
@@ -19,6 +21,7 @@ use crate::neighbourhood::Neighbourhood;
 use crate::organiser::{Organiser, Profile};
 use crate::outcome::Outcome;
 use crate::region::{Region, RegionCode, StationCode};
+use crate::removed::RemovedForm;
 use crate::seats::SeatPlan;
 use crate::sites::Sites;
 use crate::station::{Event, Station, Tally};
@@ -78,7 +81,8 @@ pub enum RowKey {
     Signatures,
     /// The setting for where attachments are stored. This key exists from feature level 9 on.
     Storage,
-    /// The log entry at this index has events of this import. This key exists from feature level 10 on.
+    /// The log entry at this index has events or confirmations of this import. Index 0 names its owner. This key exists
+    /// from feature level 10 on.
     Import(ImportId, u64),
     /// The sites of the nodes. This key exists from feature level 10 on.
     Sites,
@@ -88,6 +92,17 @@ pub enum RowKey {
     Organiser,
     /// The short names and portraits of a contest. This key exists from feature level 10 on.
     Profiles(ContestId),
+    /// A region as it was at the closing with this number, stored by its first change after that. This key and the
+    /// following ones exist from feature level 11 on.
+    PastRegion(RegionCode, u32),
+    /// The same for a station.
+    PastStation(StationCode, u32),
+    /// A form that a rehearsal's end removed, numbered from 0.
+    Removed(u64),
+    /// The imports that have confirmed the numbers of the event at this log index and item.
+    Confirmers(u64, u16),
+    /// A form that an import confirmed, at this log index and item.
+    Confirmation(ImportId, u64, u16),
 }
 
 /// A map of rows. It iterates in insertion order, so results do not depend on the hasher. A sorted map is too slow: it
@@ -138,6 +153,12 @@ pub enum Row {
     Resent(ResentCounts),
     Organiser(Arc<Organiser>),
     Profiles(Arc<[Profile]>),
+    /// `None` if the region did not exist yet.
+    PastRegion(Option<Region>),
+    PastStation(Option<Station>),
+    Removed(Box<RemovedForm>),
+    Confirmers(Vec<ImportId>),
+    Confirmation(Change),
 }
 
 /// The release that a node runs, recorded when it first started with that release.

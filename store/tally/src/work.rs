@@ -23,11 +23,13 @@ pub const ROW_WORK: u64 = 1_024;
 pub(crate) fn of_row(row: &Row) -> u64 {
     let bytes = if let Row::Event(event) = row {
         return of_event(event);
+    } else if let Row::Removed(form) = row {
+        return of_event(&form.event) + form.hold.as_ref().map_or(0, of_event);
     } else if let Row::Tally(tally) | Row::SetAside(tally) = row {
         form_bytes(&tally.form) + flags_bytes(&tally.flags)
     } else if let Row::Contest(contest) = row {
         let options: usize = contest.options.iter().map(|option| 256 + option.name.len()).sum();
-        options + 16 * (contest.regions.len() + contest.exemptions.len())
+        options + 16 * (contest.regions.len() + contest.exemptions.len() + contest.status.left_out.len())
     } else if let Row::Amendment(record) = row {
         record.reason.as_deref().map_or(0, str::len) + changes_bytes(&record.changes)
     } else if let Row::Audit(record) = row

@@ -207,7 +207,7 @@ fn every_row() -> Vec<(RowKey, Row)> {
         if let Row::Ledger(ledger) = row {
             let rehearsal = Some(Rehearsal { index: 6, cleared_index: Some(7) });
             ledger.master_data =
-                MasterData { index: 8, rehearsal, first_valid_request: 9, rehearsal_ended_at: None };
+                MasterData { index: 8, rehearsal, first_valid_request: 9, ..MasterData::default() };
         } else if let Row::Region(region) = row {
             region.successor = Some(code(1).village());
         } else if let Row::Station(station) = row {
@@ -217,8 +217,7 @@ fn every_row() -> Vec<(RowKey, Row)> {
                 index: 8,
                 retired: true,
                 successor: Some(contest(0).id),
-                disqualified: Vec::new(),
-                spare_per_mille: None,
+                ..ContestStatus::default()
             };
         }
     }

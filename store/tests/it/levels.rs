@@ -233,6 +233,59 @@ fn organiser_profiles_and_spares_match_golden_bytes() {
 }
 
 #[test]
+fn phases_and_coverage_match_golden_bytes() {
+    use tally::amendment::{Amendment, Obstacle};
+    use tally::outcome::{Answer, Outcome, Refusal};
+    use tally::sample::{self, ADMIN, Country, World, amend, item, ppwp};
+    let [first, second, third] = [0, 1, 2].map(|position| sample::station(sample::STATIONS[position]));
+    let coverage = Some(tally::contest::PartialCoverage { villages: 4, villages_all: 300 });
+    let new = [
+        amend(Amendment::SetCoverage { contest: ppwp(), coverage }),
+        amend(Amendment::SetLeftOut { contest: ppwp(), station: third, left_out: true }),
+    ];
+    let submission =
+        tally::station::Submission { form: sample::form(&[90, 70, 40], 3, 50), ..Default::default() };
+    let report = tally::command::FormStep::Report { submission }.on(ppwp(), first);
+    let mut world = World::founded(&Country::default());
+    let raises = (2..=11).map(|level| (tally::command::Principal::Operator, Command::RaiseLevel { level }));
+    let rehearsal = [
+        amend(Amendment::BeginRehearsal),
+        report.clone(),
+        amend(Amendment::EndRehearsal),
+        amend(Amendment::EndRehearsal),
+    ];
+    let close = [
+        amend(Amendment::RetireContest { contest: ppwp(), successor: None }),
+        amend(Amendment::WithdrawStation { station: second, merged_into: None }),
+    ];
+    let commands = raises
+        .chain(new.iter().cloned().chain(rehearsal).map(|command| (ADMIN, command)))
+        .chain([1, 2].map(|import| (sample::importer(import), report.clone())))
+        .chain(close.map(|command| (ADMIN, command)));
+    for (principal, command) in commands {
+        world.entry(principal, vec![item(command)]);
+    }
+    let is_new = |key: &RowKey| {
+        matches!(key, RowKey::Ledger | RowKey::Contest(_))
+            || *key >= RowKey::PastRegion(RegionCode::NATION, 0)
+    };
+    let mut rows: Vec<_> = world.model.rows().clone().into_iter().collect();
+    rows.retain(|(key, _)| is_new(key));
+    assert_eq!(rows.len(), 2 + 5 + 4, "five past regions, and one row of each other kind");
+    let obstacles = [
+        Obstacle::BeforePoll,
+        Obstacle::CountOpening,
+        Obstacle::PollBegun,
+        Obstacle::NewVote,
+        Obstacle::ClosedForGood,
+        Obstacle::StationHasForm,
+    ];
+    let answers = obstacles
+        .map(|obstacle| Answer { outcome: Outcome::Refused(Refusal::Obstructed(obstacle)), replay: false });
+    golden_values("phases-v1", &[proposal(1, new.map(item).into())], &answers, &rows);
+}
+
+#[test]
 fn largest_profiles_fit_a_log_entry() {
     use tally::organiser::{Image, PORTRAITS_BYTES_MAX, PROFILES_MAX, Profile, SHORT_NAME_BYTES_MAX};
     let profile = Profile {

@@ -81,6 +81,11 @@ fn check_rows<E: Engine>(machine: &Machine<E>, model: &Model) {
             | RowKey::Sites
             | RowKey::Organiser
             | RowKey::Profiles(_)
+            | RowKey::PastRegion(..)
+            | RowKey::PastStation(..)
+            | RowKey::Removed(_)
+            | RowKey::Confirmers(..)
+            | RowKey::Confirmation(..)
             | RowKey::Import(..)
             | RowKey::SetAside(..) => view.range(key, key, 1).unwrap().pop().map(|(_, row)| row),
         };

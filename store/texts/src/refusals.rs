@@ -77,16 +77,33 @@ catalog! {
     contest_not_at_target(contest):
         "TPS ini mempunyai formulir {contest}, yang tidak diadakan di tempat baru. Tambahkan wilayah baru itu ke {contest} lebih dahulu.",
         "This station has a form of {contest}, which is not held at the new place. Add the new region to {contest} first.";
-    contest_retired(): "Pemilihan ini sudah ditutup dan tidak menerima formulir.",
-        "This contest is retired and takes no forms.";
+    contest_retired(): "Pemilihan ini sudah ditutup, jadi tidak menerima formulir atau perubahan.",
+        "This contest is retired and takes no forms or changes.";
     options_have_forms():
         "Sudah ada formulir, jadi pilihan tidak dapat ditambah atau dihapus. Ganti pemilihannya dengan `rakit contests replace`.",
         "There are forms, so options cannot be added or removed. Replace the contest with `rakit contests replace`.";
     target_unfit(): "Tujuannya harus TPS atau wilayah lain yang aktif dan sejenis. Periksa kodenya.",
         "The target must be another active station or region of the same kind. Check the code.";
     code_taken(): "Kode baru itu sudah dipakai. Pilih kode lain.", "The new code is taken. Choose another.";
-    rehearsal_after_forms(): "Latihan hanya dapat dimulai sebelum ada formulir. Berlatihlah di klaster lain.",
-        "A rehearsal can begin only before the first form. Rehearse on another cluster.";
+    rehearsal_after_forms():
+        "Latihan hanya dapat dimulai selama pemilihan yang terbuka belum mempunyai formulir. Tutup yang sudah selesai dengan `rakit contests retire`.",
+        "A rehearsal can begin only before the first form of the open contests. Close finished ones with `rakit contests retire`.";
+    rehearsal_on_poll_day():
+        "Hari pemungutan suara sudah tiba, jadi setiap formulir adalah hasil sebenarnya. Jika harinya keliru, perbaiki lebih dahulu.",
+        "The poll day has begun, so every form is real. If that day is wrong, correct it first.";
+    before_poll_day():
+        "Hari pemungutan suara belum tiba, dan tidak ada latihan, karena pemilihan lain masih terbuka. Formulir ini tidak disimpan.",
+        "The poll day has not come, and no rehearsal runs, because another contest is still open. This form was not stored.";
+    count_opening(): "Formulir latihan sedang dihapus untuk hari pemungutan suara. Kirim lagi sebentar lagi.",
+        "The practice forms are being removed for the poll day. Send it again in a moment.";
+    new_vote():
+        "Sudah ada formulir, jadi hari pemungutan yang akan datang berarti pemungutan baru. Buka dengan `rakit setup` atau `rakit contests replace`.",
+        "There are forms, so a poll day in the future is a new vote. Open it with `rakit setup` or `rakit contests replace`.";
+    closed_for_good():
+        "Pemilihan ini tidak dapat dibuka lagi: TPS-nya sudah berubah, atau latihan pemilihan berikutnya sedang berjalan.",
+        "This contest cannot open again: its stations have changed, or the next election's rehearsal runs.";
+    station_has_form(): "TPS ini sudah mempunyai formulir pemilihan ini. Minta pengesah menahan formulir itu.",
+        "This station has a form of this contest. Have a certifier hold that form.";
     rehearsal_ending(): "Formulir latihan sedang dihapus. Kirim lagi setelah `rakit rehearsal end` selesai.",
         "The rehearsal's forms are being deleted. Send it again when `rakit rehearsal end` is done.";
     option_not_on_ballot(): "Pemilihan ini tidak punya pilihan dengan id itu.", "This contest has no option with that id.";

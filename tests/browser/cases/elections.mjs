@@ -157,6 +157,11 @@ async function kiosk(stage) {
   await page.locator('.tile[data-code="3201"]').click();
   await page.getByRole("button", { name: "Lihat suara calon" }).click();
   await page.getByRole("heading", { name: /DPR JAWA BARAT V / }).waitFor();
+  equal([await page.locator(".options li").count(), await page.getByText("Suara partai saja").count()], [18, 18], "parties of a constituency, and their own boxes");
+  await page.locator("#cetak").click();
+  const slipMm = await page.locator(".slip").evaluate((slip) => (80 * slip.offsetHeight) / slip.offsetWidth);
+  equal([await page.locator(".slip li").count(), slipMm < 400], [18, true], `parties on a slip of ${slipMm} mm`);
+  await page.locator(".dock").getByRole("button", { name: "Kembali" }).click();
   await page.locator('.trail [data-code="0"]').click();
   await until("the parties of the nation", async () => (await page.locator(".options li").count()) === 18);
   equal(door.bytes < 200_000, true, `${door.bytes} bytes for a kiosk`);

@@ -49,8 +49,8 @@ async function aWaitingFormEndsWithItsRehearsal(stage) {
   await phone.close();
 }
 
-/** The phone still shows LATIHAN when the real form is typed. It leaves the cluster without a form. */
-async function aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts(stage) {
+/** A phone that knows of a new rehearsal, and can open the forms of two stations offline. */
+async function rehearsingPhone(stage) {
   const [first, second] = stage.stations;
   await amend(stage, "begin_rehearsal");
   const phone = await stage.phone();
@@ -62,6 +62,13 @@ async function aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts(stage) {
   for (const path of ["/contests/ppwp", `/stations/${first}`, `/stations/${second}`]) {
     await until(`${path} on the phone`, async () => (await phone.stored("answers")).some(({ id }) => id.endsWith(`|${path}`)));
   }
+  return phone;
+}
+
+/** The phone still shows LATIHAN when the real form is typed. It leaves the cluster without a form. */
+async function aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts(stage) {
+  const [first, second] = stage.stations;
+  const phone = await rehearsingPhone(stage);
   stage.door.shut();
   await sent(phone, first, true);
   await phone.shows("1 menunggu");
@@ -76,6 +83,56 @@ async function aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts(stage) {
   equal((await phone.stored("photos")).map(({ id }) => id), drafts[0].photos, "the photos");
   equal(await phone.stored("queue"), [], "the queue");
   await phone.close();
+}
+
+/** The phone dates the real form a day early, which is before the end. It leaves the cluster without a form. */
+async function aWrongClockCostsNoRealForm(stage) {
+  const [first] = stage.stations;
+  const phone = await rehearsingPhone(stage);
+  stage.door.shut();
+  while ((await amend(stage, "end_rehearsal")) > 0);
+  await phone.page.clock.setSystemTime(Date.now() - 24 * 60 * 60 * 1000);
+  await sent(phone, first, true);
+  await phone.shows("1 menunggu");
+  stage.door.reopen();
+  await phone.page.reload();
+  await phone.shows("menjadi draf");
+  const drafts = await phone.stored("drafts");
+  equal(drafts.map((draft) => [draft.station, draft.values["/votes/100025"]]), [[first, "41"]], "the drafts");
+  equal((await phone.stored("photos")).map(({ id }) => id), drafts[0].photos, "the photos");
+  await phone.close();
+}
+
+async function setPollDay(stage, at) {
+  const token = await stage.token(0, stage.admin);
+  const [definition] = (await stage.call(0, "GET", "/api/v1/contests", { token })).body.contests;
+  const day = at && new Date(at).toISOString().slice(0, 10);
+  const body = { reason: "uji", amendments: [{ action: "correct_contest", definition: { ...definition, poll_day: day } }] };
+  const answer = await stage.call(0, "POST", "/api/v1/master/amendments", { token, headers: { "idempotency-key": crypto.randomUUID() }, body });
+  equal(answer.status, 200, "the poll day");
+}
+
+/** The phone practises, and is next opened on the poll day without a signal. It leaves the cluster without a form. */
+async function offlinePhoneKnowsThatThePollDayHasBegun(stage) {
+  const [first] = stage.stations;
+  const DAY_MS = 24 * 60 * 60 * 1000;
+  await setPollDay(stage, Date.now() + 7 * DAY_MS);
+  const phone = await rehearsingPhone(stage);
+  await sent(phone, first);
+  await phone.receipt();
+  stage.door.shut();
+  await phone.page.clock.setSystemTime(Date.now() + 8 * DAY_MS);
+  await phone.page.reload();
+  await phone.shows("Latihan sudah selesai");
+  await sent(phone, first);
+  await phone.shows("1 menunggu");
+  const queue = await phone.stored("queue");
+  equal(queue.map((item) => [item.base_revision, item.content.count_kind ?? null]), [[0, null]], "the real form");
+  equal(await phone.stored("receipts"), [], "the practice receipt");
+  await phone.close();
+  stage.door.reopen();
+  await setPollDay(stage, null);
+  while ((await amend(stage, "end_rehearsal")) > 0);
 }
 
 /** The phone gets no status while the rehearsal runs, so it marks nothing. It leaves the cluster without a form. */
@@ -104,4 +161,4 @@ async function offlinePhoneSendsNoRehearsalForm(stage) {
   await phone.close();
 }
 
-export const cases = { offlinePhoneSendsNoRehearsalForm, aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts, aWaitingFormEndsWithItsRehearsal };
+export const cases = { offlinePhoneSendsNoRehearsalForm, aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts, aWrongClockCostsNoRealForm, offlinePhoneKnowsThatThePollDayHasBegun, aWaitingFormEndsWithItsRehearsal };

@@ -8,25 +8,34 @@ const option = (id, order, color = null) => ({ id, name: `Calon ${order}`, order
 const labelled = (contest) => ({ ...contest, labels: contest.options.map(({ id, order }) => ({ id, short_name: `No. ${order}`, color: `#00000${order}` })) });
 const PPWP = labelled({ id: "ppwp", name: "Presiden", kind: "ppwp", region: "0", regions: ["0"], options: [option("100027", 3), option("100025", 1, "#8CB9BD"), option("100026", 2, "red")] });
 const TOTALS = { votes: { 100025: 25, 100026: 50, 100027: 25 }, valid: 90, invalid: 10, total: 110, registered: 200, turnout: 110 };
-const PROGRESS = { stations: 4, reported: 3, held: 1, flagged: 0, partial: 0, certified: 0, registered: null, updated_at: null };
+const PROGRESS = { stations: 4, reported: 3, counted: 2, counted_basis_points: 5000, held: 1, flagged: 0, partial: 0, certified: 0, registered: null, updated_at: null };
+const contestant = (id, number, votes, share) => ({ id, number, name: `Calon ${number}`, short_name: `No. ${number}`, votes, share_basis_points: share });
+const RESULTS = { contestants: [contestant("100025", "1", 25, 2500), contestant("100026", "2", 50, 5000), contestant("100027", "3", 25, 2500)] };
 
-test("rows are in ballot order, with shares of the sum of votes", () => {
-  const found = rows(PPWP, TOTALS.votes);
+test("rows have the server's order, votes and shares", () => {
+  const found = rows(RESULTS, PPWP, TOTALS.votes);
   assert.deepEqual(found.map(({ number }) => number), ["1", "2", "3"]);
   assert.deepEqual(found.map(({ share }) => share.text), ["25,00%", "50,00%", "25,00%"]);
-  assert.deepEqual(rows(PPWP, {}).map(({ votes, share }) => [votes, share.text]), Array(3).fill(["0", "\u2013"]));
+  assert.deepEqual(rows({ contestants: [contestant("100025", "1", 0, null)] }, PPWP, {}).map(({ votes, share }) => [votes, share.text]), [["0", "\u2013"]]);
+});
+
+test("a contestant that the cached ballot lacks has its row", () => {
+  const [row] = rows({ contestants: [contestant("100028", "4", 7, 700)] }, PPWP, { 100028: 7 });
+  assert.deepEqual([row.name, row.votes, row.share.text], ["Calon 4", "7", "7,00%"]);
 });
 
 test("rows take short names and colours from the node", () => {
-  const shown = rows(PPWP, TOTALS.votes).map(({ shortName, color }) => [shortName, color]);
+  const shown = rows(RESULTS, PPWP, TOTALS.votes).map(({ shortName, color }) => [shortName, color]);
   assert.deepEqual(shown, [["No. 1", "#000001"], ["No. 2", "#000002"], ["No. 3", "#000003"]]);
 });
 
-test("candidates are listed below their party, by the prefix of their number", () => {
+test("a party's row has its total, with its own box and its candidates as parts", () => {
   const line = (id, name, order, party) => ({ id, name, order, color: null, party });
-  const options = [line("1", "Satu", 1, "Satu"), line("1-1", "Ani", 1, "Satu"), line("2", "Dua", 2, "Dua"), line("2-2", "Cici", 2, "Dua"), line("2-1", "Budi", 1, "Dua")];
-  const found = rows(labelled({ options }), { 1: 1, "1-1": 2, 2: 3, "2-2": 4, "2-1": 5 }).map(({ number, name, party, votes }) => [number, name, party, votes]);
-  assert.deepEqual(found, [["1", "Satu", null, "1"], ["1.1", "Ani", "Satu", "2"], ["2", "Dua", null, "3"], ["2.1", "Budi", "Dua", "5"], ["2.2", "Cici", "Dua", "4"]]);
+  const options = [line("2", "Dua", 2, "Dua"), line("2-2", "Cici", 2, "Dua"), line("2-1", "Budi", 1, "Dua")];
+  const contestants = [{ ...contestant("2", "2", 12, 8000), name: "Dua", candidates: ["2-1", "2-2"] }];
+  const [row, ...others] = rows({ contestants }, labelled({ options }), { 2: 3, "2-2": 4, "2-1": 5 });
+  assert.deepEqual([row.number, row.name, row.party, row.votes, row.share.text, others], ["2", "Dua", null, "12", "80,00%", []]);
+  assert.deepEqual([row.own, ...row.candidates].map(({ name, votes }) => [name, votes]), [["Suara partai saja", "3"], ["2.1 Budi", "5"], ["2.2 Cici", "4"]]);
 });
 
 test("a region shows the chosen ballot if it has it, else its first", () => {
@@ -37,7 +46,7 @@ test("a region shows the chosen ballot if it has it, else its first", () => {
 });
 
 test("a region's sheet has its progress, sums, children and page", () => {
-  const children = [{ code: "317501", name: "MATRAMAN", version: 1, progress: { ...PROGRESS, reported: 4, held: 0 }, totals: TOTALS }];
+  const children = [{ code: "317501", name: "MATRAMAN", version: 1, progress: { ...PROGRESS, reported: 4, counted: 4, held: 0 }, totals: TOTALS }];
   const body = { contest: "ppwp", region: { code: "3175", name: "KOTA JAKARTA TIMUR", level: "regency", path: [{ code: "0", name: "INDONESIA" }, { code: "31", name: "DKI JAKARTA" }] },
     as_of: { index: 456789, at: "2024-02-14T08:50:03Z", version: 1234 }, progress: PROGRESS, totals: TOTALS, children, next_poll_ms: 9000 };
   const sheet = regionSheet(body, PPWP, []);

@@ -4,23 +4,15 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { due } from "../../../api/site/src/web/kiosk/kiosk-idle.js";
 import { addressHome, homeContest, isRegion } from "../../../api/site/src/web/kiosk/kiosk-settings.js";
-import { bandWords, clock, grouped, level, levelBelow, moment, part, progress, stateWords, troubleWords } from "../../../api/site/src/web/kiosk/kiosk-text.js";
+import { bandWords, clock, grouped, level, levelBelow, moment, percent, stateWords, troubleWords } from "../../../api/site/src/web/kiosk/kiosk-text.js";
 
 const NIGHT = "2024-02-14T08:50:03.999Z";
-const text = (share) => share.text.replace("\u00a0", " ");
 
-test("counts are grouped and shares rounded as the official result prints them", () => {
+test("counts and the server's shares are written as the official result prints them", () => {
   assert.deepEqual([0, 999, 1000, 1234567, null, undefined].map(grouped), ["0", "999", "1.000", "1.234.567", "\u2013", "\u2013"]);
-  const votes = [40_971_906, 96_214_691, 27_040_878];
-  const whole = votes.reduce((sum, count) => sum + count, 0);
-  assert.deepEqual(votes.map((count) => text(part(count, whole))), ["24,95%", "58,59%", "16,47%"]);
-  assert.deepEqual([part(1, 20_000), part(1, 20_001), part(7, 7), part(0, 0)].map(text), ["0,01%", "0,00%", "100,00%", "\u2013"]);
-  assert.deepEqual([part(1, 3), part(5, 4), part(0, 0)].map(({ length }) => length), ["33.33%", "100.00%", "0.00%"]);
-});
-
-test("progress shows 100 % only when no station is missing", () => {
-  const shares = [[820_160, 820_161], [820_161, 820_161], [1, 820_161], [0, 820_161], [0, 0]].map(([count, whole]) => text(progress(count, whole)));
-  assert.deepEqual(shares, ["99,99%", "100,00%", "0,01%", "0,00%", "\u2013"]);
+  const shares = [5859, 1, 0, 50, 9999, 10_000, null, undefined].map(percent);
+  assert.deepEqual(shares.map(({ text }) => text), ["58,59%", "0,01%", "0,00%", "0,50%", "99,99%", "100,00%", "\u2013", "\u2013"]);
+  assert.deepEqual(shares.map(({ length }) => length), ["58.59%", "0.01%", "0.00%", "0.50%", "99.99%", "100.00%", "0.00%", "0.00%"]);
 });
 
 test("a time is written in the zone of its province", () => {

@@ -1,11 +1,13 @@
 //! The public pages and data of an election.
 
 use serde_json::json;
+use tests::cluster::Cluster;
+use tests::files::write_bytes;
 use tests::program::run;
 use tests::releases;
 use tokio::process::Command;
 
-use super::{counted, example, report};
+use super::{counted, example, load, report};
 
 #[tokio::test]
 #[ignore = "needs Python"]
@@ -38,6 +40,32 @@ async fn party_totals_are_the_same_in_every_format() {
     cluster.shows(0, "/api/v1/results/pdpr/0", totals).await;
     let script = releases::folder().join("it/elections/recount.py");
     run(Command::new("python3").arg(script).arg(&cluster.nodes()[0].public)).await.expect_code(0);
+}
+
+#[tokio::test]
+async fn constituency_tables_have_party_totals_and_load_again() {
+    let (source, contest) = (counted().await, "pdpr-3205");
+    let export = |ending: &str| format!("/api/v1/exports/{contest}/3201.people.{ending}");
+    // The totals of the three parties follow the form's last box.
+    source.shows(0, &export("csv"), &format!(";202;110;75;15;{contest};")).await;
+    let table = source.public(0, &export("csv")).await.text;
+    assert!(table.lines().last().unwrap().starts_with("Jumlah;"), "{table}");
+    let unlabelled = table.replace(" (suara partai saja)", "");
+    assert_ne!(table, unlabelled);
+    let workbook = source.download(&format!("{}{}", source.nodes()[0].public, export("xlsx"))).await;
+    for (name, bytes) in
+        [("a.csv", table.as_bytes()), ("b.csv", unlabelled.as_bytes()), ("c.xlsx", &workbook[..])]
+    {
+        let copy = Cluster::empty().await;
+        load(&copy, &example("calon.csv"), &example("partai.csv")).await;
+        let file = copy.folder().join(name);
+        write_bytes(&file, bytes);
+        copy.rakit_json(&["import", "tallies", file.to_str().unwrap(), "--contest", contest])
+            .await
+            .expect_code(0);
+        let votes = r#""1":10,"1-1":60,"1-2":40,"2":75,"3":5,"3-1":10"#;
+        copy.shows(0, &format!("/api/v1/results/{contest}/3201"), votes).await;
+    }
 }
 
 #[tokio::test]

@@ -76,6 +76,9 @@ async fn places_are_found_by_their_names_in_the_register() {
     assert!(refused.stderr.contains("3101011002, 3201011001"), "{refused:?}");
     load(&cluster, "tallies", text, &["--columns", &mapping("['Kecamatan', 'Desa']")]).await.expect_code(0);
     assert_eq!(read(&cluster, "stations/3101011002007/ppwp").await["form"]["votes"]["100025"], 100);
+    let coded = format!("{OWN},desa\n3101011001001,100,20,5,Pulau Tidung\n");
+    let refused = load(&cluster, "tallies", &coded, &["--partial"]).await.expect_code(2);
+    assert!(refused.stderr.contains("has the code 3101011002, not 3101011001"), "{refused:?}");
 }
 
 #[tokio::test]

@@ -95,6 +95,12 @@ const OF_JSON_PAGES: &[Forgery] = &[
     ("share inflated", "total", |site| {
         site.edit(PARTIES, |page| add(&mut page["contestants"][0]["share_basis_points"], 1))
     }),
+    ("votes on forms invented", "total", |site| {
+        site.edit(NATION, |page| page["contestants"][0]["votes_on_forms"] = json!(9_999_999))
+    }),
+    ("share of stations inflated", "total", |site| {
+        site.edit(NATION, |page| add(&mut page["progress"]["counted_basis_points"], 1))
+    }),
     ("row omitted", "missing", |site| site.edit(PROVINCE, |page| drop(rows(page).remove(0)))),
     ("row repeated", "ambiguous", |site| {
         site.edit(PROVINCE, |page| {
@@ -154,7 +160,7 @@ const OF_OTHER_FILES: &[Forgery] = &[
         site.replace(HTML, "<rect class=\"edge\" width=\"", "<rect class=\"edge\" width=\"1")
     }),
     ("rule claimed as met", "total", |site| {
-        site.replace(HTML, "Angka ini hanya sebagian dari suara yang menentukan.", "Syarat itu terpenuhi.")
+        site.replace(HTML, "id=\"garis\" data-live>", "id=\"garis\" data-live>Syarat itu terpenuhi.")
     }),
     ("columns shifted", "total", |site| site.replace(HTML, "</a></th><td", "</a></th><td></td><td")),
     ("link preview", "total", |site| site.replace(HTML, "PASANGAN 2: ", "PASANGAN 2: 1")),

@@ -5,6 +5,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use kit::command::{CommandOutput, rakit};
 use serde_json::{Value, json};
+use tests::cluster::Cluster;
 use tests::files::text;
 use tests::program::{path_of, run};
 use tests::releases;
@@ -35,12 +36,26 @@ async fn witness(site: &SampleSite, program: &std::path::Path) -> CommandOutput 
 #[tokio::test]
 #[ignore = "needs an earlier release"]
 async fn previous_release_finds_no_fault_in_todays_pages() {
-    let (site, program) = (SampleSite::start().await, releases::newest().program());
-    let words = ["verify", "results", text(&site.version), "--json", "--keys", text(&site.keys)];
-    let report = run(&mut rakit(&program, words)).await.json();
+    let (level, program) = (releases::newest().level, releases::newest().program());
+    let cluster = Cluster::create(&std::env::temp_dir(), 1, Vec::new(), Some(level)).await;
+    cluster.ready(0).await;
+    let verify = async |site: &SampleSite| {
+        let words = ["verify", "results", text(&site.version), "--json", "--keys", text(&site.keys)];
+        run(&mut rakit(&program, words)).await.json()
+    };
+    let site = SampleSite::on(cluster).await;
+    let report = verify(&site).await;
     assert_eq!(report["faults"], json!([]), "see `PAGE_LAYOUT` in api/contract/src/layout.rs");
     assert_eq!(report["difference_count"], 0);
     assert_eq!(witness(&site, &program).await.expect_code(0).json()["outcome"], "cosigned");
+
+    // At the newest level, a partial count names no deciding rule. The changelog has verifiers upgraded before that.
+    let report = verify(&SampleSite::start().await).await;
+    for fault in report["faults"].as_array().unwrap() {
+        let text = fault["text"].as_str().unwrap();
+        assert!(text.contains("part garis shows \"\" in place of \"Menang satu putaran"), "{text}");
+    }
+    assert_eq!(report["difference_count"], 0);
 }
 
 #[tokio::test]

@@ -53,7 +53,11 @@ async fn amend_ballots(cluster: &Cluster) {
 
 impl SampleSite {
     pub(super) async fn start() -> Self {
-        let cluster = elections::counted_on(Cluster::single().await).await;
+        Self::on(Cluster::single().await).await
+    }
+
+    pub(super) async fn on(empty: Cluster) -> Self {
+        let cluster = elections::counted_on(empty).await;
         let admin = cluster.admin(0).await;
         for (number, station) in (0..).zip(STATIONS) {
             let mut form = form::of_votes([90 + number, 50 - number, 30], 4);

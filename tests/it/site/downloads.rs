@@ -106,7 +106,8 @@ async fn downloads_open_in_desktop_programs() {
         lines[1].contains("versi") && lines[2].contains("PASANGAN 3") && lines[3].starts_with("32.01."),
         "{opened}"
     );
-    assert_eq!(lines.len(), 3 + 120);
+    assert_eq!(lines.len(), 3 + 120 + 1);
+    assert!(lines[123].starts_with("Jumlah,"), "{opened}");
 }
 
 #[tokio::test]

@@ -24,7 +24,17 @@ const MOMENT: [&str; 4] = ["as_of", "index", "next_poll_ms", "version"];
 /// Fields whose values come from the photo files. Backups do not contain those files.
 const PHOTO: [&str; 2] = ["media_type", "size"];
 /// Fields that later releases added to responses.
-const ADDED: [&str; 7] = ["counted", "missing", "forms", "shares", "rule", "notices", "contestants"];
+const ADDED: [&str; 9] = [
+    "counted",
+    "counted_basis_points",
+    "votes_on_forms",
+    "missing",
+    "forms",
+    "shares",
+    "rule",
+    "notices",
+    "contestants",
+];
 
 #[tokio::test]
 async fn data_and_backups_of_every_release_stay_readable() {

@@ -75,8 +75,8 @@ conditions! {
         "pergantian berhenti; atasi sebabnya, lalu jalankan `rakit rollout` yang sama, atau kembali dengan `--back`",
         "the rollout has stopped; remove the cause, then run the same `rakit rollout`, or return with `--back`";
     Rehearsal: "rehearsal", Notice, Open, "", rehearsal():
-        "latihan sedang berjalan, jadi formulir tidak dihitung sebagai hasil; akhiri dengan `rakit rehearsal end` sebelum penghitungan",
-        "a rehearsal is running, so no form counts as a result; run `rakit rehearsal end` before the count";
+        "latihan sedang berjalan, jadi formulir tidak dihitung sebagai hasil; latihan berakhir pada hari pemungutan suara, atau tanpa hari itu dengan `rakit rehearsal end`",
+        "a rehearsal is running, so no form counts as a result; it ends on the poll day, or without one by `rakit rehearsal end`";
 
     // Sites. A cluster whose voters have none has none of these.
     SiteHasMajority: "site-loss", Warning, Open, "ConditionWarning", site_has_majority(site, there, voters):

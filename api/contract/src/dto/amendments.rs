@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tally::amendment::{Amendment, Withdrawal};
 use tally::command::{NAME_BYTES_MAX, REASON_BYTES_MAX};
+use tally::contest::PartialCoverage;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
 use utoipa::ToSchema;
@@ -72,6 +73,28 @@ pub enum AmendmentEntry {
         /// Its identifier.
         option: String,
     },
+    /// States how much of the contest's electorate the register has. Needs feature level 11.
+    SetCoverage {
+        /// The contest.
+        contest: String,
+        /// The part; omitted or null if the register has all voters.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        coverage: Option<ContestCoverage>,
+    },
+    /// Leaves a station without a form out of one contest. Needs feature level 11.
+    LeaveOutStation {
+        /// The contest.
+        contest: String,
+        /// The station's code.
+        station: String,
+    },
+    /// Takes a station that was left out into the contest.
+    IncludeStation {
+        /// The contest.
+        contest: String,
+        /// The station's code.
+        station: String,
+    },
     /// Excludes a station and its forms from the count.
     WithdrawStation {
         /// Its code.
@@ -104,11 +127,26 @@ pub enum AmendmentEntry {
         /// The code of the dissolved region.
         region: String,
     },
-    /// Begins a rehearsal. The cluster must have no forms.
+    /// Begins a rehearsal. No open contest may have a form, and the poll day must not have begun.
     BeginRehearsal,
     /// Stops the rehearsal and removes one batch of its forms. Send this amendment again until `changed` in the
-    /// response is 0.
+    /// response is 0. Before the poll day, the next rehearsal then begins.
     EndRehearsal,
+}
+
+body! {
+    /// The part of a contest's electorate that the register has.
+    #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+    pub struct ContestCoverage {
+        /// The villages that have a station. If these are all, the register has only some of their stations.
+        pub villages: u32 => count(u32::MAX),
+        /// All villages of the electorate.
+        pub villages_all: u32 => count(u32::MAX),
+    }
+
+    fn build(body) -> Option<PartialCoverage> {
+        Some(PartialCoverage { villages: villages?, villages_all: villages_all? })
+    }
 }
 
 /// The history of a contest, region or station.
@@ -174,7 +212,7 @@ impl Closure {
 /// `body!` does not support enums.
 type Action = (&'static str, &'static [&'static str], fn(&BodyField<'_>) -> Option<Amendment>);
 
-const ACTIONS: [Action; 12] = [
+const ACTIONS: [Action; 15] = [
     ("correct_contest", &["definition"], |entry| {
         contests::definition(&entry.get("definition")).map(Amendment::CorrectContest)
     }),
@@ -185,6 +223,12 @@ const ACTIONS: [Action; 12] = [
     ("restore_contest", &["contest"], |entry| contest_id(entry).map(Amendment::RestoreContest)),
     ("disqualify_option", &["contest", "option", "reason"], |entry| set_disqualified(entry, true)),
     ("reinstate_option", &["contest", "option"], |entry| set_disqualified(entry, false)),
+    ("set_coverage", &["contest", "coverage"], |entry| {
+        let coverage = ContestCoverage::read(&entry.get("coverage").optional());
+        Some(Amendment::SetCoverage { contest: contest_id(entry)?, coverage })
+    }),
+    ("leave_out_station", &["contest", "station"], |entry| set_left_out(entry, true)),
+    ("include_station", &["contest", "station"], |entry| set_left_out(entry, false)),
     ("withdraw_station", &["station", "merged_into"], |entry| {
         let merged_into = entry.get("merged_into").optional().station();
         Some(Amendment::WithdrawStation { station: entry.get("station").station()?, merged_into })
@@ -210,6 +254,11 @@ fn contest_id(entry: &BodyField<'_>) -> Option<ContestId> {
 fn set_disqualified(entry: &BodyField<'_>, disqualified: bool) -> Option<Amendment> {
     let option = entry.get("option").not_blank(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX));
     Some(Amendment::SetDisqualified { contest: contest_id(entry)?, option: option?, disqualified })
+}
+
+fn set_left_out(entry: &BodyField<'_>, left_out: bool) -> Option<Amendment> {
+    let (contest, station) = contest_id(entry).zip(entry.get("station").station())?;
+    Some(Amendment::SetLeftOut { contest, station, left_out })
 }
 
 /// An amendment, and its own reason if it has one.

@@ -7,6 +7,7 @@ use tally::election::{Catalog, Election, KINDS};
 use tally::region::{Level, RegionCode};
 use utoipa::ToSchema;
 
+use super::amendments::ContestCoverage;
 use super::contests::{Contest, DisqualifiedOption};
 use super::sets;
 use super::text::day;
@@ -88,6 +89,12 @@ pub struct ContestPage {
     /// The contest that replaced it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub successor: Option<String>,
+    /// The part of the electorate that the register has; omitted if it has all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub coverage: Option<ContestCoverage>,
+    /// The stations in the contest's regions that take no part in it; omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left_out: Vec<String>,
     /// Disqualified options, if any. An election does not list them here; each of its constituencies lists its own.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disqualified: Vec<DisqualifiedOption>,

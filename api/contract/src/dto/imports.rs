@@ -65,6 +65,8 @@ pub enum UndoStatus {
     Undone,
     /// An account or another import has acted on the form since.
     Changed,
+    /// A later import has brought the same numbers, and is not undone.
+    Confirmed,
     /// The station is withdrawn.
     Withdrawn,
     /// The contest is closed.

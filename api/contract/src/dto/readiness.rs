@@ -22,6 +22,9 @@ pub struct Readiness {
     pub contests: u64,
     /// Whether the cluster has no form and has had no rehearsal.
     pub untried: bool,
+    /// The poll day, `YYYY-MM-DD`, on which the running rehearsal ends by itself; omitted if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rehearsal_until: Option<String>,
     /// Null while the node is counting.
     #[schema(required)]
     pub coverage: Option<Coverage>,

@@ -79,7 +79,7 @@ pub struct ResultShare {
 /// A candidate, a pair, or a party with its candidates.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct ResultContestant {
-    /// The option's id, a key of `totals.votes`.
+    /// The option's id, a key of `totals.votes`. If there are `candidates`, that key has only the party's own box.
     pub id: String,
     /// The number on the ballot.
     pub number: String,
@@ -89,6 +89,9 @@ pub struct ResultContestant {
     pub short_name: String,
     /// The votes that count, with those of `candidates`.
     pub votes: u64,
+    /// The votes as on the forms, with those of `candidates`. Present only if a disqualification voids some of them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub votes_on_forms: Option<u64>,
     /// Share of all votes that count, in hundredths of a percent; null before the first vote.
     #[schema(required)]
     pub share_basis_points: Option<u64>,
@@ -109,7 +112,7 @@ pub struct ResultRule {
 /// A statement that must be shown with the results.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct ResultNotice {
-    /// `unofficial`, `demo`, `rehearsal`, `closed`, `disqualified`, `dissolved` or `withdrawn`. Later releases may add
+    /// `unofficial`, `demo`, `rehearsal`, `partial`, `closed`, `disqualified`, `dissolved` or `withdrawn`. Later releases may add
     /// kinds.
     pub kind: String,
     /// The statement, in Indonesian.
@@ -129,6 +132,10 @@ pub struct Progress {
     /// Stations whose form is in the sums: `reported` without `held`. Show this number as the progress.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub counted: Option<u64>,
+    /// `counted` as a share of `stations`, in hundredths of a percent. It is never rounded to 0 or 100 %. Absent without
+    /// stations.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub counted_basis_points: Option<u64>,
     /// Stations without a form.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing: Option<u64>,
@@ -320,6 +327,7 @@ impl Progress {
             stations: coverage.stations,
             reported: counts.reported,
             counted: Some(counts.reported.saturating_sub(counts.held)),
+            counted_basis_points: None,
             missing: Some(coverage.stations.saturating_sub(counts.reported)),
             held: counts.held,
             flagged: counts.flagged,

@@ -58,6 +58,9 @@ pub struct TallyPage {
     /// The form.
     #[schema(required)]
     pub form: Option<Form>,
+    /// The form's votes and shares by party or candidate, in ballot order. Absent without a form.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub contestants: Vec<super::results::ResultContestant>,
     /// The validation rules that the form breaks.
     pub flags: Vec<Flag>,
     /// Its events, oldest first.

@@ -37,6 +37,9 @@ pub struct Status {
     /// When the last rehearsal ended. A form with an earlier `observed_at` is refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal_ended_at: Option<String>,
+    /// When the earliest poll day of the open contests begins. Earlier forms are practice, and a rehearsal ends then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub poll_begins_at: Option<String>,
     /// A notice that the numbers are synthetic. Present only in a demo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub demo: Option<String>,
@@ -107,6 +110,7 @@ impl From<Cluster> for Status {
             master_data_index: None,
             rehearsal: None,
             rehearsal_ended_at: None,
+            poll_begins_at: None,
             demo: None,
             public_url: None,
             common_url: None,

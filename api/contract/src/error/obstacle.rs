@@ -28,5 +28,11 @@ pub(super) fn obstacle_message(obstacle: Obstacle) -> texts::Message {
         Obstacle::EntryFull => texts::entry_full(),
         Obstacle::TooMuchWork => texts::too_much_work(),
         Obstacle::RehearsalOver => texts::rehearsal_over(),
+        Obstacle::BeforePoll => texts::before_poll_day(),
+        Obstacle::CountOpening => texts::count_opening(),
+        Obstacle::PollBegun => texts::rehearsal_on_poll_day(),
+        Obstacle::NewVote => texts::new_vote(),
+        Obstacle::ClosedForGood => texts::closed_for_good(),
+        Obstacle::StationHasForm => texts::station_has_form(),
     }
 }

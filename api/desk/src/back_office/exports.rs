@@ -5,10 +5,12 @@
 use std::sync::Arc;
 
 use api_contract::demo;
+use api_contract::dto::results::ResultsPage;
 use api_contract::limits::LIST_MAX;
 use api_site::export::Shape;
 use axum::response::Response;
 use serde::de::DeserializeOwned;
+use tally::ids::ContestId;
 use tally::organiser::Organiser;
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -53,7 +55,12 @@ pub(super) async fn requested(visitor: &Visitor) -> Result<Option<File>, Failure
     let shape =
         Shape::parse(text).ok_or_else(|| Failure::bad_request("Bentuk berkas: csv, xlsx, atau pdf."))?;
     let slot = take_slot(visitor)?;
-    let is_rehearsal = visitor.client.status().await?.value.rehearsal.is_some();
+    let mut is_rehearsal = visitor.client.status().await?.value.rehearsal.is_some();
+    if is_rehearsal && let Some(contest) = ContestId::parse(visitor.query_value("pemilihan")) {
+        // A closed contest keeps its real forms through a later rehearsal.
+        let results: ResultsPage = visitor.client.read(format!("/api/v1/results/{contest}/0")).await?.value;
+        is_rehearsal = results.as_of.rehearsal;
+    }
     let organiser = Arc::clone(&visitor.organiser);
     Ok(Some(File { shape, is_rehearsal, is_demo: visitor.is_demo, organiser, _slot: slot }))
 }

@@ -185,7 +185,7 @@ async fn store(visitor: &Visitor, register: Register) -> Result<Defined, Failure
         // All rows below a missing region have the same cause. Name only the first.
         let mut seen = std::collections::BTreeSet::new();
         let firsts = comparison.orphans.into_iter().filter(|(_, cause)| seen.insert(cause.english.clone()));
-        let faults = firsts.map(|(line, cause)| Fault::of_line(line, cause));
+        let faults = firsts.map(|(position, cause)| Fault::at(position, cause));
         return Err(uploads::failure(faults));
     }
     send(visitor, &comparison, true).await?;

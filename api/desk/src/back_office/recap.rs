@@ -70,7 +70,7 @@ fn table(contest: &Contest, results: &ResultsPage) -> Table {
     heads.extend(choices.map(|choice| {
         let is_void = totals.counted().at(choice.position) < totals.votes.at(choice.position);
         let note = if is_void { " (di formulir, sebelum pembatalan)" } else { "" };
-        Column { name: choice.line() + note, numeric: true }
+        Column { name: format!("{}. {}{note}", choice.number(), choice.box_name()), numeric: true }
     }));
     heads.extend(columns(&["#Suara sah", "#Tidak sah", "#Pengguna hak pilih"]));
     let mut rows: Vec<Row> = results.children.iter().map(|child| row(contest, child)).collect();

@@ -12,6 +12,7 @@ use tally::election::Kind;
 use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
 
+use crate::electorate::ABROAD;
 use crate::holders::{self, DPD};
 use crate::ports::{ReadError, StateView};
 use crate::profiles::labels;
@@ -19,8 +20,6 @@ use crate::{council, electorate};
 
 /// The province code of Jakarta.
 const JAKARTA: u64 = 31;
-/// The code of the votes abroad, which are no province.
-const ABROAD: u64 = 99;
 /// Parts of the names that the empty box is given, without spaces.
 const EMPTY_BOX_NAMES: [&str; 4] = ["kotakkosong", "kolomkosong", "tidakbergambar", "tidaksetuju"];
 /// The DPR's threshold (UU 7/2017, article 414). A seat plan may set another.
@@ -126,14 +125,9 @@ pub fn read(
     region: RegionCode,
 ) -> Result<Option<Decision>, ReadError> {
     let kind = contest.kind.trim().to_ascii_lowercase();
-    let level = match kind.as_str() {
-        "ppwp" => Level::Nation,
-        "pkwkp" | DPD => Level::Province,
-        "pkwkk" => Level::Regency,
-        other => {
-            let kind = Kind::of(other).filter(|kind| kind.council.is_some());
-            return kind.map(|kind| of_council(view, kind, contest, region)).transpose();
-        }
+    let Some(level) = electorate::level_of(contest) else {
+        let kind = Kind::of(&kind).filter(|kind| kind.council.is_some());
+        return kind.map(|kind| of_council(view, kind, contest, region)).transpose();
     };
     // The summary of an election without parties has no options, and no votes to compare.
     let electorate = if contest.options.is_empty() { None } else { electorate::read(view, contest, level)? };

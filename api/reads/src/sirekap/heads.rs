@@ -39,7 +39,7 @@ pub(super) fn sums(
     let Some(standing) = Standing::read(view, Outlet::SirekapRegion, contest, region)? else {
         return Ok(None);
     };
-    let mut table = Map::new();
+    let (mut table, mut notices) = (Map::new(), standing.notices().clone());
     for child in standing.children() {
         let own = match child.place {
             Place::Region { code, .. } => contest_containing(election, code).map(|own| (own, code)),
@@ -48,6 +48,7 @@ pub(super) fn sums(
         let counts =
             match own.filter(|(own, _)| own.id != contest.id && child.count.progress().received() > 0) {
                 Some((own, code)) => Standing::read(view, Outlet::SirekapConstituency, own, code)?
+                    .inspect(|own| notices.add_partial_count_of(own.notices()))
                     .and_then(|own| own.count().on_forms().map(votes)),
                 None => entry_votes(&child.count).map(votes),
             };
@@ -57,6 +58,7 @@ pub(super) fn sums(
     }
     let chart = standing.count().on_forms().map(votes).unwrap_or_default();
     let mut file = sums_file(&standing, with_progress(chart, standing.progress()), table);
+    fields::add_notices(&mut file, &notices);
     let numbers = json!({ "chart": file.remove("chart"), "table": file.remove("table") });
     file.extend([("tungsura".to_owned(), numbers), ("psu".to_owned(), count_kind(None))]);
     Ok(Some(Value::Object(file)))

@@ -9,6 +9,7 @@ use tally::region::{Level, RegionCode};
 
 use super::constituencies::{candidate_key, code_of, party_lists};
 use super::fields::timestamp;
+use crate::closed::ContestView;
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
@@ -106,6 +107,7 @@ pub(super) fn regions(
     above: RegionCode,
 ) -> Result<Option<Value>, ReadError> {
     let Some(contest) = &elections::find(view, &id)? else { return Ok(None) };
+    let view = &*ContestView::of(view, contest);
     if !elections::held_in(view, contest, above) || view.region(above)?.is_none() {
         return Ok(None);
     }
@@ -117,7 +119,8 @@ pub(super) fn regions(
     }
     if above.level() == Level::Village {
         let level = above.level().number() + 1;
-        let stations = view.stations_of(above)?.into_iter().filter(|station| contest.held_at(station.code));
+        let ballot = elections::narrowed(view, contest, above);
+        let stations = view.stations_of(above)?.into_iter().filter(|station| ballot.held_at(station.code));
         let lines = stations.map(|station| {
             line(&station_name(&station), &station.code.to_string(), station.code.number(), level)
         });

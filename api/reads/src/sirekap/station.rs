@@ -10,6 +10,7 @@ use tally::station::CountKind;
 
 use super::constituencies::{by_party, code_of, with_candidates};
 use super::fields::{add_notices, timestamp, votes};
+use crate::closed::ContestView;
 use crate::elections;
 use crate::notices::Notices;
 use crate::ports::{ReadError, StateView};
@@ -21,6 +22,7 @@ pub(super) fn form(
     code: StationCode,
 ) -> Result<Option<Value>, ReadError> {
     let Some(requested) = elections::find(view, &id)? else { return Ok(None) };
+    let view = &*ContestView::of(view, &requested);
     if !elections::held_in(view, &requested, code.village())
         || view.station(code)?.is_none_or(|station| station.withdrawal.is_some())
     {

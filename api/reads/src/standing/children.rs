@@ -16,7 +16,7 @@ use super::count::Count;
 use super::outlet::Parts;
 use super::progress::Progress;
 use crate::ports::{ReadError, StateView};
-use crate::stations::count_kinds;
+use crate::walk::count_kinds;
 use crate::{elections, shares};
 
 /// A region, or a station of a village.
@@ -119,7 +119,8 @@ fn stations(view: &dyn StateView, contest: &Contest, village: RegionCode) -> Res
     let kinds = count_kinds(view, contest, village)?;
     let part = elections::with_disqualified(view, contest, village).pop();
     let mut children = Vec::new();
-    for station in view.stations_of(village)?.iter().filter(|station| contest.held_at(station.code)) {
+    let ballot = elections::narrowed(view, contest, village);
+    for station in view.stations_of(village)?.iter().filter(|station| ballot.held_at(station.code)) {
         let tally = tallies.get(&station.code);
         let counted = tally.filter(|tally| tally.state.counted());
         let mut totals = counted.map(|tally| Totals::of_form(&tally.form, contest));

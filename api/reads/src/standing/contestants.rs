@@ -1,9 +1,12 @@
 //! The lines and contestants of a ballot.
 
 use api_contract::ballot::ballot;
+use api_contract::dto::results::Totals;
 use api_contract::labels::{OptionLabel, with_profiles};
 use tally::contest::{Contest, ContestOption};
 use tally::organiser::Profile;
+
+use super::score::Score;
 
 /// One line of the ballot.
 #[derive(Clone, Debug)]
@@ -14,6 +17,8 @@ pub struct BallotLine {
     pub number: String,
     pub option: ContestOption,
     pub label: OptionLabel,
+    /// Whether the line has only the votes for a party itself, without those for its candidates.
+    pub is_own_box: bool,
 }
 
 /// A party with its candidates, or a single option that is not on a party's list.
@@ -24,6 +29,16 @@ pub struct Contestant {
 }
 
 impl Contestant {
+    /// All contestants of a contest, in ballot order.
+    pub fn all(contest: &Contest, profiles: &[Profile]) -> Vec<Self> {
+        group(&lines(contest, profiles))
+    }
+
+    /// Its votes in `totals`, such as those of one form. A party's votes include its candidates'.
+    pub fn score(&self, totals: &Totals) -> Score {
+        Score::of(Some(totals), self.positions())
+    }
+
     /// The positions of its lines in the contest's options.
     pub fn positions(&self) -> impl Iterator<Item = usize> {
         self.candidates.iter().chain([&self.head]).map(|line| line.position)
@@ -38,6 +53,7 @@ pub(super) fn lines(contest: &Contest, profiles: &[Profile]) -> Vec<BallotLine> 
         number: choice.number(),
         option: choice.option.clone(),
         label: labels[choice.position].clone(),
+        is_own_box: choice.is_own_box,
     });
     lines.collect()
 }

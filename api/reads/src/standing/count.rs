@@ -7,7 +7,7 @@ use tally::shares::{FigureKind, Ratio, Shares};
 use super::contestants::Contestant;
 use super::figure::Figure;
 use super::progress::Progress;
-use crate::number::{Share, percent};
+use super::score::Score;
 
 #[derive(Clone, Debug)]
 pub struct Count {
@@ -16,28 +16,6 @@ pub struct Count {
     pub(super) totals: Option<Totals>,
     /// `None` if the outlet shows no figures.
     pub(super) shares: Option<Shares>,
-}
-
-/// The votes of one option or contestant. Every counted form gives them.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub struct Score {
-    /// The votes that count, after disqualifications.
-    pub votes: u64,
-    pub on_forms: u64,
-    /// The votes that count, of all options together.
-    whole: u64,
-}
-
-impl Score {
-    /// The share of the votes that count; `None` before the first vote.
-    pub fn share(&self) -> Option<Share> {
-        Share::of(self.votes, self.whole)
-    }
-
-    /// [`Self::share`] as text.
-    pub fn percent(&self) -> String {
-        percent(self.votes, self.whole)
-    }
 }
 
 impl Count {
@@ -57,23 +35,12 @@ impl Count {
 
     /// The score of the option at `position` in the contest's list.
     pub fn option(&self, position: usize) -> Score {
-        self.score_of([position].into_iter())
+        Score::of(self.totals.as_ref(), [position].into_iter())
     }
 
     /// The score of a party with its candidates, or of a single option.
     pub fn score(&self, contestant: &Contestant) -> Score {
-        self.score_of(contestant.positions())
-    }
-
-    fn score_of(&self, positions: impl Iterator<Item = usize>) -> Score {
-        let mut score = Score { votes: 0, on_forms: 0, whole: self.votes() };
-        if let Some(totals) = &self.totals {
-            for position in positions {
-                score.votes += totals.counted().at(position);
-                score.on_forms += totals.votes.at(position);
-            }
-        }
-        score
+        Score::of(self.totals.as_ref(), contestant.positions())
     }
 
     /// One figure. It is unknown if forms have arrived, but no counted form gives it.

@@ -28,7 +28,7 @@ pub struct Headline {
 }
 
 impl Headline {
-    pub(super) fn of(contestants: &[Contestant], count: &Count) -> Option<Self> {
+    pub(super) fn of(contestants: &[Contestant], count: &Count, is_partial: bool) -> Option<Self> {
         let first = leaders(contestants, count);
         let most = count.score(first.first()?);
         let scores = contestants.iter().map(|one| count.score(one));
@@ -50,11 +50,12 @@ impl Headline {
             }
         };
         let names: Vec<&str> = first.iter().map(|one| one.head.label.short_name.as_str()).collect();
+        let part = if is_partial { ", hanya di sebagian wilayah pemilihan" } else { "" };
         Some(Self {
             leaders: names.join(" dan "),
             middle,
             runner_up: runner_up.to_owned(),
-            end: format!(", setelah {}.", count.progress().sentence()),
+            end: format!(", setelah {}{part}.", count.progress().sentence()),
         })
     }
 }

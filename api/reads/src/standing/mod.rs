@@ -11,6 +11,7 @@ mod figure;
 mod headline;
 mod outlet;
 mod progress;
+mod score;
 mod wire;
 
 use std::sync::{Arc, OnceLock};
@@ -25,16 +26,18 @@ use tally::region::RegionCode;
 
 pub use self::children::{Child, Place};
 pub use self::contestants::{BallotLine, Contestant};
-pub use self::count::{Count, Score};
+pub use self::count::Count;
 pub use self::figure::{Figure, Phrase};
 pub use self::headline::Headline;
 pub use self::outlet::Outlet;
 pub use self::progress::Progress;
+pub use self::score::Score;
+use crate::closed::ContestView;
 use crate::deciding::{self, Decision};
-use crate::elections;
-use crate::notices::Notices;
+use crate::notices::{NoticeKind, Notices};
 use crate::ports::{ReadError, StateView};
 use crate::regions::path_above;
+use crate::{elections, electorate};
 
 #[derive(Debug)]
 pub struct Standing {
@@ -66,6 +69,7 @@ impl Standing {
         contest: &Contest,
         code: RegionCode,
     ) -> Result<Option<Self>, ReadError> {
+        let view = &*ContestView::of(view, contest);
         if !elections::held_in(view, contest, code) {
             return Ok(None);
         }
@@ -73,6 +77,9 @@ impl Standing {
         let parts = outlet.parts();
         let sums = elections::aggregate(view, &contest.id, code)?;
         let election = view.catalog().election(&contest.id);
+        let partial = electorate::partial_count(view, contest)?;
+        let notices = Notices::with_coverage(view, contest, code, partial.as_deref())?;
+        let has_rule = parts.rule && partial.is_none();
         Ok(Some(Self {
             contest: contest.clone(),
             code,
@@ -81,8 +88,8 @@ impl Standing {
             updated_at: sums.as_ref().map(|sums| sums.updated_at),
             count: children::count(view, parts, contest, &region, sums.as_ref())?,
             children: if parts.children { children::read(view, parts, contest, code)? } else { Vec::new() },
-            decision: if parts.rule { deciding::read(view, contest, code)? } else { None },
-            notices: Notices::read(view, contest, code)?,
+            decision: if has_rule { deciding::read(view, contest, code)? } else { None },
+            notices,
             organiser: view.organiser()?,
             profiles: view.profiles(&contest.id)?,
             constituencies: election.map(|election| election.constituencies_in(code).to_vec()),
@@ -151,7 +158,7 @@ impl Standing {
         }
     }
 
-    /// The rule that decides the contest; `None` if no single rule applies, or the outlet shows none.
+    /// The rule that decides the contest; `None` if no single rule applies, the count is partial, or the outlet shows none.
     pub const fn decision(&self) -> Option<&Decision> {
         self.decision.as_ref()
     }
@@ -198,6 +205,6 @@ impl Standing {
 
     /// The sentence that says who leads; `None` before the first vote.
     pub fn headline(&self) -> Option<Headline> {
-        Headline::of(self.contestants(), &self.count)
+        Headline::of(self.contestants(), &self.count, self.notices.has(NoticeKind::Partial))
     }
 }

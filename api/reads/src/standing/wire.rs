@@ -14,14 +14,16 @@ use super::Standing;
 use super::children::{Child, Place};
 use super::contestants::Contestant;
 use super::count::Count;
+use super::score::Score;
 use crate::notices::NoticeKind;
+use crate::number::Share;
 
 impl Standing {
     /// The standing as `/api/v1/results` shows it.
     pub fn into_page(self) -> ResultsPage {
         let as_of = self.as_of();
         let shares = self.count.shares.as_ref().map(ResultShares::of);
-        let contestants = self.contestants().iter().map(|one| contestant(one, &self.count)).collect();
+        let contestants = self.contestants().iter().map(|one| one.to_wire(self.count.score(one))).collect();
         let (progress, totals) = split_region(self.count, &self.contest);
         let rule = self.decision.map(|decision| ResultRule {
             id: decision.rule.id().to_owned(),
@@ -54,27 +56,39 @@ impl Standing {
     }
 
     /// The progress as JSON shows it.
-    pub const fn wire_progress(&self) -> &Progress {
-        &self.count.progress.0
+    pub fn wire_progress(&self) -> Progress {
+        progress(&self.count)
     }
 }
 
-fn contestant(contestant: &Contestant, count: &Count) -> ResultContestant {
-    let (head, score) = (&contestant.head, count.score(contestant));
-    ResultContestant {
-        id: head.option.id.clone(),
-        number: head.number.clone(),
-        name: head.option.name.clone(),
-        short_name: head.label.short_name.clone(),
-        votes: score.votes,
-        share_basis_points: score.share().map(|share| share.basis_points().unsigned_abs()),
-        candidates: contestant.candidates.iter().map(|line| line.option.id.clone()).collect(),
+impl Contestant {
+    /// The contestant with its score, as JSON shows it.
+    pub(crate) fn to_wire(&self, score: Score) -> ResultContestant {
+        let head = &self.head;
+        ResultContestant {
+            id: head.option.id.clone(),
+            number: head.number.clone(),
+            name: head.option.name.clone(),
+            short_name: head.label.short_name.clone(),
+            votes: score.votes,
+            votes_on_forms: (score.on_forms != score.votes).then_some(score.on_forms),
+            share_basis_points: score.share().map(basis_points),
+            candidates: self.candidates.iter().map(|line| line.option.id.clone()).collect(),
+        }
     }
+}
+
+fn basis_points(share: Share) -> u64 {
+    share.basis_points().unsigned_abs()
+}
+
+fn progress(count: &Count) -> Progress {
+    Progress { counted_basis_points: count.progress.share().map(basis_points), ..count.progress.0.clone() }
 }
 
 fn split(count: Count) -> (Progress, Option<Totals>) {
     let forms = count.shares.and_then(|shares| FigureForms::of(&shares, count.progress.counted()));
-    (count.progress.0, count.totals.map(|totals| Totals { forms, ..totals }))
+    (progress(&count), count.totals.map(|totals| Totals { forms, ..totals }))
 }
 
 fn split_region(count: Count, contest: &Contest) -> (Progress, Totals) {

@@ -5,6 +5,7 @@
 use api_reads::ports::{ReadError, StateView};
 use askama::Template;
 
+use super::closed;
 use super::frame::{Conditions, Frame};
 
 #[derive(Template)]
@@ -14,6 +15,8 @@ pub(super) struct AboutPage {
     /// The number of voting nodes; 0 if it is unknown.
     voters: usize,
     maps_leaders: bool,
+    /// The address and name of each closed contest.
+    closed: Vec<(String, String)>,
 }
 
 pub(super) fn page(view: &dyn StateView, conditions: Conditions) -> Result<AboutPage, ReadError> {
@@ -21,5 +24,6 @@ pub(super) fn page(view: &dyn StateView, conditions: Conditions) -> Result<About
         frame: Frame::new("Tentang \u{2013} Rakit".to_owned(), conditions).by(view.organiser()?),
         voters: conditions.voters,
         maps_leaders: view.maps_leaders(),
+        closed: closed::links(view)?,
     })
 }

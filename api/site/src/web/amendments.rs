@@ -69,7 +69,8 @@ fn change_words(change: &ChangedValue) -> String {
     if field == "exemptions" {
         return "Daftar pemeriksaan formulir yang dikecualikan diubah".to_owned();
     }
-    let worded = matches!(field, "status" | "partial_forms" | "photo_required" | "reason_required");
+    let worded =
+        matches!(field, "status" | "coverage" | "partial_forms" | "photo_required" | "reason_required");
     let value = |value: &Option<String>| match value.as_deref() {
         None => "kosong".to_owned(),
         Some(value) if worded => word(value).to_owned(),
@@ -93,6 +94,9 @@ fn word(name: &str) -> &str {
         "partial_forms" => "Formulir boleh tidak lengkap",
         "photo_required" => "Foto wajib",
         "reason_required" => "Alasan koreksi wajib",
+        "coverage" => "Desa/kelurahan yang dihitung",
+        "left_out" => "TPS yang tidak ikut",
+        "whole" => "semua",
         "status" => "Status",
         "successor" => "Pengganti",
         "true" => "ya",

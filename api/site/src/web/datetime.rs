@@ -5,6 +5,7 @@
 use api_contract::dto::text::parse_time;
 use jiff::tz::{Offset, TimeZone};
 use jiff::{Timestamp, Zoned};
+use tally::calendar::Day;
 pub(super) use tally::calendar::Zone;
 use tally::ids::LogTime;
 use tally::region::{RegionCode, StationCode};
@@ -80,11 +81,23 @@ fn local(time: LogTime, zone: Zone) -> Option<Zoned> {
     Some(timestamp.to_zoned(TimeZone::fixed(Offset::from_hours(i8::try_from(zone.hours()).ok()?).ok()?)))
 }
 
+/// Formats a calendar day: `14 Februari 2024`.
+pub(super) fn day(day: Day) -> String {
+    Zone::West
+        .hour(day, 12)
+        .and_then(|noon| local(noon, Zone::West))
+        .map(|local| date(&local))
+        .unwrap_or_default()
+}
+
+fn date(local: &Zoned) -> String {
+    let month = usize::try_from(local.month() - 1).ok().and_then(|place| MONTHS.get(place));
+    format!("{} {} {}", local.day(), month.copied().unwrap_or_default(), local.year())
+}
+
 fn formatted(time: LogTime, zone: Zone, clock: &str) -> String {
     let Some(local) = local(time, zone) else { return "\u{2013}".to_owned() };
-    let month = usize::try_from(local.month() - 1).ok().and_then(|place| MONTHS.get(place));
-    let month = month.copied().unwrap_or_default();
-    format!("{} {month} {} {} {}", local.day(), local.year(), local.strftime(clock), zone.name())
+    format!("{} {} {}", date(&local), local.strftime(clock), zone.name())
 }
 
 #[cfg(test)]

@@ -4,11 +4,13 @@
 
 use api_contract::ballot::ballot;
 use api_contract::dto::flags::{Flag, Subject};
+use api_contract::dto::results::Totals;
 use api_contract::dto::text::{grouped, station_name};
-use api_contract::labels::OptionLabel;
+use api_reads::closed::ContestView;
 use api_reads::elections;
 use api_reads::notices::Notices;
 use api_reads::ports::{ReadError, StateView};
+use api_reads::standing::Contestant;
 use askama::Template;
 use tally::contest::Contest;
 use tally::form::{Form, People};
@@ -122,10 +124,9 @@ pub(super) fn render(
     code: StationCode,
     conditions: Conditions,
 ) -> Result<Option<FormPage>, ReadError> {
-    let Some(station) = view.station(code)?.filter(|_| elections::held_in(view, contest, code.village()))
-    else {
-        return Ok(None);
-    };
+    let view = &*ContestView::of(view, contest);
+    let takes_part = elections::held_in(view, contest, code.village()) && !contest.leaves_out(code);
+    let Some(station) = view.station(code)?.filter(|_| takes_part) else { return Ok(None) };
     let tally = view.tally(&contest.id, code)?;
     let events = view.events(&contest.id, code)?;
     let zone = Zone::of(code.village());
@@ -133,6 +134,8 @@ pub(super) fn render(
     let above = navigation::trail(view, contest, code.village())?;
     let mut choices =
         navigation::choices(view, contest, code.village(), |other| format!("/tps/{code}/{}", other.id));
+    let contests = view.catalog().contests_at(code);
+    choices.retain(|choice| contests.iter().any(|other| other.id == choice.contest));
     let village = above.last().map(|step| step.name.as_str()).unwrap_or_default();
     let mut frame =
         Frame::new(format!("{name}, {village} \u{2013} {}", contest.name), conditions).by(view.organiser()?);
@@ -152,11 +155,11 @@ pub(super) fn render(
     let is_undone = events.last().is_some_and(Event::undoes_report);
     let meaning = if is_undone { labels::UNDONE_MEANING } else { labels::state_meaning(kept) };
     let (state, state_meaning) = withdrawn.unwrap_or((labels::state(kept), meaning));
-    frame.preview = Some(preview(tally.as_ref(), contest, state_meaning));
+    let contestants = Contestant::all(contest, &view.profiles(&contest.id)?);
+    frame.preview = Some(preview(tally.as_ref(), contest, &contestants, state_meaning));
     let complaint_rows = view.complaints(&contest.id, code)?;
     let (complaints, complaints_older) = complaints::lines(&complaint_rows, contest, zone);
     let subject = tally::amendment::Subject::Station(code);
-    let option_labels = api_reads::profiles::labels(view, contest)?;
     let last_form = events.iter().rposition(|event| event.form.is_some()).filter(|_| tally.is_some());
     let correction = last_form.filter(|position| events[*position].kind == EventKind::Correction);
     Ok(Some(FormPage {
@@ -181,13 +184,13 @@ pub(super) fn render(
         form: tally.as_ref().map(|tally| paper(&tally.form, contest)),
         bars: tally
             .as_ref()
-            .map_or_else(Vec::new, |tally| station_bars::bars(&tally.form, contest, &option_labels)),
+            .map_or_else(Vec::new, |tally| station_bars::bars(&tally.form, contest, &contestants)),
         correction: correction.map_or_else(Vec::new, |position| {
-            corrections::sentences(&events, position, contest, &option_labels)
+            corrections::sentences(&events, position, contest, &contestants)
         }),
         photos: photos(&events),
         older: omitted(&events, HISTORY_MAX),
-        history: history(&events, contest, &option_labels, zone),
+        history: history(&events, contest, &contestants, zone),
         complaints,
         complaints_older,
         complain_address: (tally.is_some() && !contest.status.retired)
@@ -196,9 +199,19 @@ pub(super) fn render(
     }))
 }
 
-fn preview(tally: Option<&Tally>, contest: &Contest, state_meaning: &str) -> Preview {
-    let short = tally.filter(|_| contest.options.len() <= COLUMNS_MAX);
-    let votes = short.map(|tally| format!("Suara menurut nomor urut {}. ", votes_line(&tally.form, contest)));
+fn preview(
+    tally: Option<&Tally>,
+    contest: &Contest,
+    contestants: &[Contestant],
+    state_meaning: &str,
+) -> Preview {
+    let short = tally.filter(|_| contestants.len() <= COLUMNS_MAX);
+    let votes = short.map(|tally| {
+        format!(
+            "Suara menurut nomor urut {}. ",
+            votes_line(&Totals::of_form(&tally.form, contest), contestants)
+        )
+    });
     Preview { description: format!("{}{state_meaning}", votes.unwrap_or_default()), picture: None }
 }
 
@@ -224,7 +237,7 @@ pub(super) fn paper(form: &Form, contest: &Contest) -> Paper {
     let ballots = form.ballots;
     let votes = ballot(&contest.options).into_iter().map(|choice| VotesRow {
         number: choice.number(),
-        name: choice.option.name.clone(),
+        name: choice.box_name(),
         count: format_count(form.votes.get(choice.position).copied()),
     });
     let [registered, dpt, dptb, dpk, all, disabled] = paper::PEOPLE.map(|(_, _, name)| name);
@@ -269,7 +282,7 @@ fn count(name: &'static str, count: Option<u32>) -> CountRow {
     CountRow { name, count: format_count(count) }
 }
 
-fn history(events: &[Event], contest: &Contest, option_labels: &[OptionLabel], zone: Zone) -> Vec<EventLine> {
+fn history(events: &[Event], contest: &Contest, contestants: &[Contestant], zone: Zone) -> Vec<EventLine> {
     let line = |(position, event): (usize, &Event)| {
         let digest = hex(&event.digest.0);
         EventLine {
@@ -282,17 +295,15 @@ fn history(events: &[Event], contest: &Contest, option_labels: &[OptionLabel], z
             role: event.role.name(),
             digest_short: digest.get(..12).unwrap_or_default().to_owned(),
             digest,
-            sentences: corrections::sentences(events, position, contest, option_labels),
+            sentences: corrections::sentences(events, position, contest, contestants),
             reason: event.reason.clone(),
         }
     };
     events.iter().enumerate().rev().take(HISTORY_MAX).map(line).collect()
 }
 
-/// A form's votes on one line, in ballot order.
-fn votes_line(form: &Form, contest: &Contest) -> String {
-    let votes = ballot(&contest.options).into_iter().map(|choice| {
-        format!("{}: {}", choice.number(), format_count(form.votes.get(choice.position).copied()))
-    });
-    votes.collect::<Vec<_>>().join(", ")
+/// Each contestant's votes on one line, as the form has them.
+fn votes_line(totals: &Totals, contestants: &[Contestant]) -> String {
+    let votes = |one: &Contestant| format!("{}: {}", one.head.number, grouped(one.score(totals).on_forms));
+    contestants.iter().map(votes).collect::<Vec<_>>().join(", ")
 }

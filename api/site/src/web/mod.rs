@@ -11,6 +11,7 @@ mod axis;
 mod branded;
 mod canvas;
 mod children;
+mod closed;
 mod comparison;
 mod complaints;
 pub mod console;

@@ -3,6 +3,7 @@
 //! Invariant: every link leads to a page that exists in the same view.
 
 use api_contract::dto::catalog::{BALLOTS_MAX, ballots, default_rank, top_region};
+use api_reads::closed::ContestView;
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
 use tally::contest::Contest;
@@ -25,6 +26,7 @@ pub(super) fn steps(
     contest: &Contest,
     region: RegionCode,
 ) -> Result<Vec<Step>, ReadError> {
+    let view = &*ContestView::of(view, contest);
     let mut steps = Vec::new();
     for code in region.ancestry() {
         steps.push(Step {
@@ -81,13 +83,16 @@ pub(super) struct Choice {
 }
 
 /// Builds the contest selector, with one entry for each ballot in the region. `address` gives each entry's URL. Empty
-/// if there would be only one entry.
+/// if there would be only one entry, and for a closed contest, whose page must not follow the open ones.
 pub(super) fn choices(
     view: &dyn StateView,
     current: &Contest,
     region: RegionCode,
     address: impl Fn(&Contest) -> String,
 ) -> Vec<Choice> {
+    if current.status.retired {
+        return Vec::new();
+    }
     let covering = elections::covering(view, current, region).id;
     let choice = |contest: &Contest, name: &str| Choice {
         name: name.to_owned(),

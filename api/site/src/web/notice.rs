@@ -57,13 +57,21 @@ pub fn static_not_found() -> Bytes {
     not_found(Arc::default())
 }
 
-/// No contest is defined yet.
-pub(super) fn nothing_yet(organiser: Arc<Organiser>) -> Bytes {
+/// No contest is open. `closed` has the links to the closed ones.
+pub(super) fn nothing_open(organiser: Arc<Organiser>, closed: &[(String, String)]) -> Bytes {
+    if closed.is_empty() {
+        return render(
+            organiser,
+            "Belum ada pemilihan",
+            "Data pemilihan belum dimuat. Muat ulang halaman ini nanti.",
+            &[],
+        );
+    }
     render(
         organiser,
-        "Belum ada pemilihan",
-        "Data pemilihan belum dimuat. Muat ulang halaman ini nanti.",
-        &[],
+        "Pemilihan sebelumnya",
+        "Semua pemilihan sudah ditutup. Hasilnya tetap dapat dibaca.",
+        closed,
     )
 }
 

@@ -35,7 +35,9 @@ pub(super) fn of(standing: &Standing, options: &[OptionLine], site_url: &str) ->
     let marked = options.iter().filter(|option| option.disqualified.is_some());
     let mut marks: Vec<String> =
         marked.map(|option| format!("-{}-{}", option.number, option.count)).collect();
-    let amendments = [NoticeKind::Closed, NoticeKind::Disqualified, NoticeKind::Dissolved].into_iter();
+    let amendments =
+        [NoticeKind::Partial, NoticeKind::Closed, NoticeKind::Disqualified, NoticeKind::Dissolved]
+            .into_iter();
     marks.extend(
         amendments.filter(|kind| standing.notices().has(*kind)).map(|kind| format!("-{}", kind.name())),
     );

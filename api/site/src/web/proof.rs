@@ -5,6 +5,7 @@
 
 use api_contract::ballot::ballot;
 use api_contract::dto::text::{grouped, station_name};
+use api_reads::closed::ContestView;
 use api_reads::elections;
 use api_reads::notices::Notices;
 use api_reads::ports::{ReadError, StateView};
@@ -87,9 +88,9 @@ pub(super) fn render(
     id: ContestId,
     conditions: Conditions,
 ) -> Result<Option<ProofPage>, ReadError> {
-    let Some((contest, station)) = elections::find(view, &id)?.zip(view.station(code)?) else {
-        return Ok(None);
-    };
+    let Some(contest) = elections::find(view, &id)? else { return Ok(None) };
+    let view = &*ContestView::of(view, &contest);
+    let Some(station) = view.station(code)? else { return Ok(None) };
     let contest = elections::narrowed(view, &contest, code.village());
     if !elections::held_in(view, contest, code.village()) {
         return Ok(None);

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use api_contract::dto::seats::SeatsPage;
 use api_contract::dto::text::grouped;
 use api_contract::limits::WORKBOOK_STATIONS_MAX;
+use api_reads::closed::ContestView;
 use api_reads::ports::{ReadError, StateView};
 use api_reads::standing::{BallotLine, Figure, Outlet, Phrase, Progress, Standing};
 use askama::Template;
@@ -15,6 +16,7 @@ use tally::region::{Level, RegionCode};
 
 use super::amendments::{self, Entry};
 use super::children::{self, ChildRow};
+use super::closed;
 use super::comparison::{self, Comparison};
 use super::frame::{Conditions, Frame};
 use super::hemicycle::Hemicycle;
@@ -44,6 +46,8 @@ pub(super) struct RegionPage {
     /// URL of the trend page.
     trend: Option<String>,
     comparison: Option<Comparison>,
+    /// The address of the list of closed contests, if there are any.
+    closed: Option<&'static str>,
     choices: Vec<Choice>,
     /// The breadcrumbs.
     above: Vec<Step>,
@@ -94,6 +98,7 @@ pub(super) fn render(
     code: RegionCode,
     conditions: Conditions,
 ) -> Result<Option<RegionPage>, ReadError> {
+    let view = &*ContestView::of(view, contest);
     let Some(standing) = Standing::read(view, Outlet::Page, contest, code)? else { return Ok(None) };
     let region = Summary::of(view, &standing, conditions);
     let is_whole = !region.is_one_of_several;
@@ -139,6 +144,7 @@ pub(super) fn render(
         snippet: snippet(&view.site_url(), &region),
         withdrawn: amendments::withdrawn_stations(view, code)?,
         amendments: history(view, contest, code)?,
+        closed: closed::has_any(view)?.then_some("/tentang#sebelumnya"),
         region,
     }))
 }

@@ -44,8 +44,8 @@ pub fn render(
     match target {
         Target::Home => {
             let Some(contest) = default_contest(view, RegionCode::NATION) else {
-                let body = notice::nothing_yet(view.organiser()?);
-                return Ok(Some(PageOutput { subject: Subject::Nothing, body }));
+                let body = notice::nothing_open(view.organiser()?, &super::closed::links(view)?);
+                return Ok(Some(PageOutput { subject: Subject::MasterData, body }));
             };
             let contest = elections::covering(view, contest, RegionCode::NATION);
             region_page(view, contest, top(view, contest), conditions)

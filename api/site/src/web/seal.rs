@@ -45,7 +45,8 @@ pub(super) fn of(view: &dyn StateView, note: &Note, zone: Zone) -> Result<Option
         (witness.name.clone(), until)
     };
     Ok(Some(Seal {
-        rehearsal: statement.is_rehearsal(),
+        // The view of a closed contest has no later rehearsal, although its forms are in that log too.
+        rehearsal: statement.is_rehearsal() && view.ledger()?.master_data.rehearsal.is_some(),
         size: grouped(statement.head.size),
         time: datetime::format(statement.at, zone),
         signers: note.signatures.len(),

@@ -1,10 +1,11 @@
 //! The votes of one form as bars, one for each party or candidate.
 
-use api_contract::ballot::ballot;
+use api_contract::dto::results::Totals;
 use api_contract::dto::text::grouped;
 use api_contract::labels::OptionLabel;
-use api_reads::number::{Share, percent};
-use tally::contest::{Contest, ContestOption};
+use api_reads::number::Share;
+use api_reads::standing::Contestant;
+use tally::contest::Contest;
 use tally::form::Form;
 
 use super::options::{COLUMNS_MAX, disqualified};
@@ -19,33 +20,20 @@ pub(super) struct Bar {
 }
 
 /// The bars in ballot order. A party's bar includes its candidates. On a long ballot, the longest bar fills the width.
-pub(super) fn bars(form: &Form, contest: &Contest, labels: &[OptionLabel]) -> Vec<Bar> {
-    let on_form: Vec<u64> = form.votes.iter().copied().map(u64::from).collect();
-    let counted = contest.counted_votes(on_form.iter().copied());
-    let mut lists: Vec<(&ContestOption, String, &OptionLabel, [u64; 2])> = Vec::new();
-    for choice in ballot(&contest.options) {
-        let Some(label) = labels.get(choice.position) else { continue };
-        let votes = [&on_form, &counted].map(|votes| votes.get(choice.position).copied().unwrap_or(0));
-        let option = choice.option;
-        match lists.last_mut() {
-            Some((head, _, _, sums))
-                if head.is_party() && !option.is_party() && head.party == option.party =>
-            {
-                *sums = [sums[0] + votes[0], sums[1] + votes[1]];
-            }
-            Some(_) | None => lists.push((option, choice.number(), label, votes)),
+pub(super) fn bars(form: &Form, contest: &Contest, contestants: &[Contestant]) -> Vec<Bar> {
+    let totals = Totals::of_form(form, contest);
+    let most = contestants.iter().map(|one| one.score(&totals).votes).max().unwrap_or(0);
+    let full = if contestants.len() > COLUMNS_MAX { most } else { totals.counted().sum() };
+    let bar = |contestant: &Contestant| {
+        let score = contestant.score(&totals);
+        Bar {
+            number: contestant.head.number.clone(),
+            label: contestant.head.label.clone(),
+            votes: grouped(score.votes),
+            percent: score.percent(),
+            length: Share::of(score.votes, full).map_or_else(|| "0%".to_owned(), Share::length),
+            disqualified: disqualified(score.on_forms, score.votes),
         }
-    }
-    let whole: u64 = counted.iter().sum();
-    let most = lists.iter().map(|(.., [_, votes])| *votes).max().unwrap_or(0);
-    let full = if lists.len() > COLUMNS_MAX { most } else { whole };
-    let bars = lists.into_iter().map(|(_, number, label, [on_form, votes])| Bar {
-        number,
-        label: label.clone(),
-        votes: grouped(votes),
-        percent: percent(votes, whole),
-        length: Share::of(votes, full).map_or_else(|| "0%".to_owned(), Share::length),
-        disqualified: disqualified(on_form, votes),
-    });
-    bars.collect()
+    };
+    contestants.iter().map(bar).collect()
 }

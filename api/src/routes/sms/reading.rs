@@ -187,7 +187,7 @@ impl Reader<'_> {
     /// Finds the contest that a hand-typed message refers to. If there are two voting rounds, picks the latest round
     /// whose polling day is not in the future.
     fn typed_contest(&self, station: StationCode, kind: Option<&str>) -> Result<Arc<Contest>, Rejection> {
-        let mut contests = self.view.catalog().contests_in(station.village());
+        let mut contests = self.view.catalog().contests_at(station);
         contests.retain(|contest| ballot_word(&contest.kind).is_some() && !contest.status.retired);
         let mut words: Vec<&str> = contests.iter().filter_map(|contest| ballot_word(&contest.kind)).collect();
         words.sort_unstable();
@@ -222,7 +222,11 @@ impl Reader<'_> {
         }
         let station = self.view.station(station?)?.ok_or(Rejection::Station)?;
         let rejected = MessageError::at(station.code);
-        if !message.rehearsal && self.view.ledger()?.master_data.rehearsal.is_some() {
+        let master_data = self.view.ledger()?.master_data;
+        if !message.rehearsal
+            && master_data.rehearsal.is_some()
+            && !master_data.phases.poll_has_begun(self.now)
+        {
             return Err(rejected(Rejection::RehearsalRuns));
         }
         let contest = self.typed_contest(station.code, message.ballot).map_err(&rejected)?;

@@ -128,7 +128,10 @@ fn rejection(refusal: &Refusal) -> Option<Rejection> {
         return Some(Rejection::Rules(broken.map(|flag| flag.rule).collect()));
     }
     match refusal {
-        Refusal::Unauthenticated | Refusal::LevelTooLow { .. } => None,
+        Refusal::Unauthenticated
+        | Refusal::LevelTooLow { .. }
+        | Refusal::Obstructed(Obstacle::CountOpening) => None,
+        Refusal::Obstructed(Obstacle::BeforePoll) => Some(Rejection::BeforePoll),
         Refusal::Obstructed(Obstacle::RehearsalOver) => Some(Rejection::RehearsalOver),
         Refusal::Forbidden | Refusal::StationUnknown | Refusal::ContestUnknown | Refusal::ContestNotHeld => {
             Some(Rejection::Station)

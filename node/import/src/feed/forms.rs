@@ -98,12 +98,12 @@ impl Reader<'_> {
             match (&first, self.layout.places.station(row)) {
                 (None, _) => {
                     contents.push(self.content(std::slice::from_ref(row), counts));
-                    first = Some((row.line(), values));
+                    first = Some((row.position(), values));
                 }
                 (Some((_, earlier)), Ok(Ok(station))) if *earlier == values && counts.is_ok() => {
                     contents.push(Content::Repeated(station));
                 }
-                (Some((line, _)), _) => return Err(repeated(row, *line)),
+                (Some((position, _)), _) => return Err(repeated(row, *position)),
             }
         }
         Ok(contents)

@@ -13,8 +13,9 @@ use tally::contest::{Contest, ContestOption};
 
 use super::marks;
 use super::numbering::{self, Numbering};
-use super::places::{Places, Villages};
+use super::places::{PlaceReport, Places};
 use crate::mapping::{JOINT, Mapping};
+use crate::places::{Gazetteer, columns};
 
 pub(super) const REGISTERED_TOTAL: usize = 2;
 pub(super) const TURNOUT_TOTAL: usize = 14;
@@ -183,6 +184,7 @@ impl Layout {
             sources = own.into_iter().map(|column| append(&mut columns, [column])).collect();
         }
         columns.extend(marks::columns());
+        columns.extend(boxes::party_totals(&contest.options));
         let numbers = (1..).zip(contest.options.iter()).map(|(position, option)| option.order.max(position));
         let layout = Self {
             shape: Shape { columns, skips_sums: true },
@@ -215,18 +217,26 @@ impl Layout {
     }
 
     /// Lets the file give villages by their names in the register.
-    pub fn learn(&mut self, villages: Villages) {
-        self.places.learn(villages);
+    pub fn learn(&mut self, file: &TableFile, register: &Gazetteer) -> Result<PlaceReport, Failure> {
+        let rows = file.table(&self.shape)?.keyed_by(|_| true).flatten();
+        Ok(self.places.learn(&self.shape, rows, register))
+    }
+
+    /// Notes about the sheets and columns that are neither read nor compared with the codes.
+    pub fn notes(&self, file: &TableFile) -> Vec<String> {
+        let header = file.header(&self.shape).filter(|_| !self.places.has_villages());
+        let compared = header.iter().flat_map(columns::positions).map(|(_, position)| position);
+        file.notes_except(&self.shape, &compared.collect::<Vec<_>>())
     }
 
     /// Refuses a file whose columns `suara_pN` are ambiguous.
     pub(super) fn check_numbering(&self, file: &TableFile) -> Result<(), Failure> {
-        let Some((line, names)) = file.header(&self.shape).filter(|_| !self.options_to_check.is_empty())
-        else {
+        let Some(header) = file.header(&self.shape).filter(|_| !self.options_to_check.is_empty()) else {
             return Ok(());
         };
-        let ambiguity = numbering::ambiguity(&self.options_to_check, names.iter().map(String::as_str));
-        ambiguity.map_or(Ok(()), |cause| Err(file.failure(&Fault::of_line(line, cause))))
+        let ambiguity = numbering::ambiguity(&self.options_to_check, header.names.iter().map(String::as_str));
+        ambiguity
+            .map_or(Ok(()), |cause| Err(file.failure(&header.locate(Fault::of_line(header.line, cause)))))
     }
 
     /// The range of box positions that hold the votes.

@@ -28,9 +28,11 @@ pub use layout::Layout;
 use layout::Selection;
 pub use marks::Origin;
 pub use numbering::Numbering;
-pub use places::Villages;
+pub use places::{PlaceReport, with_place_columns};
 use strays::Strays;
 use unread::UnreadColumns;
+
+use crate::places::register::CodedPlaces;
 
 /// Memory for the rows of stations whose last row has not been read yet. A file that needs more is read several times.
 const WAITING_BYTES_MAX: usize = 128 << 20;
@@ -84,6 +86,15 @@ impl<'f> Feed<'f> {
             warnings.push(format!("{}: {}", file.name, localised(&fault.message())));
         }
         Ok(Self { file, layout, origin, warnings, groups, strays, stations })
+    }
+
+    /// Stops a file that has names beside its codes, if they disagree in the cluster's register.
+    pub async fn check_names(&self, client: &Client) -> Result<(), Failure> {
+        if self.layout.places.has_villages() {
+            return Ok(());
+        }
+        let places = CodedPlaces::read(self.file, &self.layout.shape)?;
+        places.check(client, self.file, &self.layout.places.answers, false).await
     }
 
     /// Where a form has several rows, finds those with a well-formed code that the register lacks. They may belong to

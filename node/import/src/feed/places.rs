@@ -1,49 +1,49 @@
 //! Finds the station of a row: by its code, or by its village and its number there.
 //!
-//! Invariant: names give a village only if exactly one village of the contest has them.
+//! Invariant: names give a village only through [`places::resolve`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};
 
 use api_contract::dto::regions::{RegionChild, RegionPage};
 use api_loading::register::station_code;
-use futures_util::stream::{self, StreamExt as _};
 use node_client::client::Client;
+use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use node_setup::text;
-use table::{Cause, Fault, Row, cell, normalised};
+use table::{Cause, Column, Fault, Row, Shape, cell, heading_key};
 use tally::region::{Level, RegionCode, StationCode};
 
-use crate::mapping::JOINT;
+use crate::mapping::{JOINT, Mapping, Names};
+use crate::places::register::each_page;
+use crate::places::{self, Answers, Doubt, Gazetteer, Place, columns};
 
-const READS_AT_ONCE: usize = 16;
-/// Maximum number of villages listed in one message.
-const LISTED_MAX: usize = 5;
-/// Words for a level, which people write before a name. `Kota` is missing, because it tells a city from the regency of
-/// the same name.
-const LEVEL_WORDS: [&str; 10] =
-    ["provinsi", "prov", "kabupaten", "kab", "kecamatan", "kec", "desa", "ds", "kelurahan", "kel"];
 /// Group numbers from here on are no station codes.
 const UNKNOWN_GROUPS: u64 = 1 << 63;
 
-/// Reads the newest page of each region that exists.
-async fn each_page(
-    client: &Client,
-    codes: Vec<RegionCode>,
-    mut visit: impl FnMut(&RegionPage),
-) -> Result<(), Failure> {
-    let status = client.status().await?;
-    let index = status.index.unwrap_or_default();
-    let fetch = |code: RegionCode| async move {
-        client
-            .find::<RegionPage>(&format!("/api/v1/regions/{code}?consistency=local&min_index={index}"))
-            .await
-    };
-    let mut pages = stream::iter(codes).map(fetch).buffered(READS_AT_ONCE);
-    while let Some(page) = pages.next().await {
-        page?.iter().for_each(|page| visit(&page.value));
+/// Completes a mapping for a table that has no codes of stations, but the headings of `rakit setup` for their places.
+pub fn with_place_columns(mut mapping: Mapping, file: &TableFile) -> Mapping {
+    if !mapping.station.is_empty() || mapping.village.is_some() {
+        return mapping;
     }
-    Ok(())
+    let mut shape = api_loading::boxes::shape(&[]);
+    shape.columns.truncate(1);
+    if file.header(&shape).is_some_and(|header| header.spelling(0).is_some()) {
+        return mapping;
+    }
+    let mut wanted = vec![Column::required(&columns::STATION_NUMBER), columns::village_code()];
+    wanted.extend(columns::PLACES.map(|(level, _)| columns::names(level)));
+    let Some(header) = file.header(&Shape { columns: wanted, skips_sums: true }) else { return mapping };
+    let heading = |column: &str| header.spelling(column).map(str::to_owned);
+    let village = match heading("desa_kelurahan") {
+        Some(_) => columns::PLACES.iter().filter_map(|(_, column)| heading(column)).collect(),
+        None => Vec::from_iter(heading("kode_desa")),
+    };
+    if let Some(station) = header.spelling(0).filter(|_| !village.is_empty()) {
+        station.clone_into(&mut mapping.station);
+        mapping.village = Some(Names::Several(village));
+    }
+    mapping
 }
 
 /// The stations that the cluster's register lacks. Makes one request for each village.
@@ -67,80 +67,91 @@ pub(super) async fn unregistered(
     Ok(stations)
 }
 
-/// The villages of a contest in the cluster's register.
-#[derive(Debug, Default)]
-pub struct Villages(Vec<(RegionCode, Vec<String>)>);
-
-impl Villages {
-    /// Reads the villages in `regions`, with one request for each region above them.
-    pub async fn fetch(client: &Client, regions: &[RegionCode]) -> Result<Self, Failure> {
-        let (mut villages, mut codes) = (Self::default(), regions.to_vec());
-        for _ in Level::ALL {
-            each_page(client, std::mem::take(&mut codes), |page| codes.extend(villages.read(page))).await?;
-        }
-        Ok(villages)
-    }
-
-    /// Adds a village. `names` go from the highest region down to the village.
-    pub fn add(&mut self, code: RegionCode, names: Vec<String>) {
-        self.0.push((code, names));
-    }
-
-    /// Adds the villages of a page. Returns its other regions.
-    fn read(&mut self, page: &RegionPage) -> Vec<RegionCode> {
-        let path: Vec<String> =
-            page.path.iter().map(|step| &step.name).chain([&page.name]).cloned().collect();
-        if let Some(code) = RegionCode::parse(&page.code).filter(|code| code.level() == Level::Village) {
-            self.add(code, path);
-            return Vec::new();
-        }
-        let mut others = Vec::new();
-        for child in &page.children {
-            let RegionChild::Region(line) = child else { continue };
-            match RegionCode::parse(&line.code) {
-                Some(code) if code.level() == Level::Village => {
-                    self.add(code, path.iter().chain([&line.name]).cloned().collect());
-                }
-                code => others.extend(code),
-            }
-        }
-        others
-    }
-}
-
 /// The columns that identify a station. Column 0 holds its code or, beside a village, its number.
 #[derive(Debug, Default)]
 pub(super) struct Places {
     village: Vec<usize>,
-    /// The codes under `[villages]`, by normalised key.
-    listed: BTreeMap<String, String>,
-    /// The register's villages by their [`loose`] names, each with its normalised names.
-    registered: BTreeMap<String, Vec<(String, RegionCode)>>,
+    pub(super) answers: Answers,
+    /// For the names in each row, the village or why there is none, with the column at fault.
+    villages: BTreeMap<String, Result<RegionCode, (usize, Cause)>>,
+    /// The keys of the registered names that the first column of `village` may hold.
+    first_names: BTreeSet<String>,
     hasher: RandomState,
 }
 
-/// Names without letter case, spacing, punctuation and a leading word for the level.
-fn loose<'n>(names: impl Iterator<Item = &'n str>) -> String {
-    let loose = |name: &str| {
-        let name = normalised(name);
-        let bare = name.split_once('_').filter(|(word, _)| LEVEL_WORDS.contains(word));
-        bare.map_or(name.as_str(), |(_, rest)| rest).replace('_', "")
-    };
-    names.map(loose).collect::<Vec<_>>().join(JOINT)
+/// What the names in a file gave.
+#[derive(Debug, Default)]
+pub struct PlaceReport {
+    /// The names that were read as another spelling.
+    pub notes: Vec<String>,
+    /// The doubtful names, as a table to complete.
+    pub questions: Option<String>,
 }
 
 impl Places {
     pub(super) fn new(village: Vec<usize>, listed: &BTreeMap<String, String>) -> Self {
-        let listed = listed.iter().map(|(key, code)| (normalised(key), code.replace('.', ""))).collect();
-        Self { village, listed, ..Self::default() }
+        Self { village, answers: Answers::new(listed), ..Self::default() }
     }
 
-    pub(super) fn learn(&mut self, villages: Villages) {
-        for (code, names) in villages.0 {
-            let names = &names[names.len().saturating_sub(self.village.len())..];
-            let similar = self.registered.entry(loose(names.iter().map(String::as_str))).or_default();
-            similar.push((normalised(&names.join(JOINT)), code));
+    /// The level of each column of names, from the top down. They are consecutive, unless all headings say otherwise.
+    fn levels(&self, shape: &Shape) -> Vec<(Level, usize)> {
+        let by_heading = |column: &usize| {
+            let level = columns::level_of(shape.columns[*column].names.first()?)?;
+            Some((level, *column))
+        };
+        let named: Option<Vec<(Level, usize)>> = self.village.iter().map(by_heading).collect();
+        let descends = |levels: &Vec<(Level, usize)>| {
+            levels.is_sorted_by(|upper, lower| upper.0 < lower.0)
+                && levels.last().is_some_and(|(level, _)| *level == Level::Village)
+        };
+        named.filter(descends).unwrap_or_else(|| {
+            let levels = [Level::Province, Level::Regency, Level::District, Level::Village];
+            let mut levels: Vec<_> =
+                levels.into_iter().rev().zip(self.village.iter().copied().rev()).collect();
+            levels.reverse();
+            levels
+        })
+    }
+
+    /// Finds the village for each combination of names in `rows`.
+    pub(super) fn learn(
+        &mut self,
+        shape: &Shape,
+        rows: impl Iterator<Item = Row>,
+        gazetteer: &Gazetteer,
+    ) -> PlaceReport {
+        let levels = self.levels(shape);
+        let (mut keys, mut found, mut is_station) = (BTreeMap::new(), Vec::new(), Vec::new());
+        for row in rows.filter(|row| self.has_names(row) && number(row).is_ok_and(|number| number.is_some()))
+        {
+            keys.entry(self.key(&row)).or_insert_with(|| {
+                let names = levels.iter().map(|(level, column)| (*level, row.cell(*column).to_owned()));
+                found.push(Place { names: names.collect(), code: None });
+                is_station.push(self.resembles_station(&row));
+                found.len().saturating_sub(1)
+            });
         }
+        let resolution = places::resolve(gazetteer, RegionCode::NATION, &found, &self.answers);
+        let fault = |doubt: &Doubt| {
+            let column = levels.iter().find(|(level, _)| *level == doubt.level);
+            (column.map_or(0, |(_, column)| *column), doubt.cause(gazetteer))
+        };
+        let village = |(key, index)| Some((key, resolution.village(index)?.map_err(fault)));
+        self.villages = keys.into_iter().filter_map(village).collect();
+        let first =
+            levels.first().into_iter().flat_map(|(level, _)| gazetteer.inside(*level, RegionCode::NATION));
+        self.first_names = first.filter_map(|code| gazetteer.name(code)).map(heading_key).collect();
+        self.first_names.extend(found.iter().enumerate().filter_map(|(index, place)| {
+            resolution.village(index)?.ok()?;
+            Some(heading_key(&place.names.first()?.1))
+        }));
+        let questions = resolution.questions(gazetteer, |doubt| is_station[doubt.place]);
+        PlaceReport { notes: resolution.notes(gazetteer), questions }
+    }
+
+    fn has_names(&self, row: &Row) -> bool {
+        self.cells(row).all(|name| !name.is_empty())
+            && self.cells(row).any(|name| name.contains(char::is_alphabetic))
     }
 
     fn cells<'r>(&self, row: &'r Row) -> impl Iterator<Item = &'r str> {
@@ -158,7 +169,7 @@ impl Places {
     /// Whether the row gives its village by names that the mapping does not list.
     pub(super) fn needs_register(&self, row: &Row) -> bool {
         self.cells(row).any(|name| name.contains(char::is_alphabetic))
-            && !self.listed.contains_key(&normalised(&self.key(row)))
+            && self.answers.get(&self.key(row)).is_none()
     }
 
     /// The station of a row. The outer `Err` means that a code has lost digits, as when a spreadsheet rounds it. The
@@ -166,15 +177,16 @@ impl Places {
     pub(super) fn station(&self, row: &Row) -> Result<Result<StationCode, Fault>, Fault> {
         let Some(last) = self.village.last() else { return station_code(row) };
         let key = self.key(row);
-        let village = if let Some(code) = self.listed.get(&normalised(&key)) {
-            code.clone()
+        let village = if let Some(code) = self.answers.get(&key) {
+            code.to_owned()
         } else {
             let code =
                 cell::code(&self.cells(row).collect::<String>()).map_err(|cause| row.fault(*last, cause))?;
             if code.contains(char::is_alphabetic) {
-                match self.by_names(row, &key) {
-                    Ok(code) => code.to_string(),
-                    Err(cause) => return Ok(Err(row.fault(*last, cause))),
+                match self.villages.get(&key) {
+                    Some(Ok(code)) => code.to_string(),
+                    Some(Err((column, cause))) => return Ok(Err(row.fault(*column, cause.clone()))),
+                    None => String::new(),
                 }
             } else {
                 code
@@ -187,35 +199,13 @@ impl Places {
         ))))
     }
 
-    fn by_names(&self, row: &Row, key: &str) -> Result<RegionCode, Cause> {
-        let similar = self.registered.get(&loose(self.cells(row))).map_or(&[][..], Vec::as_slice);
-        let spelling = normalised(key);
-        let equal: Vec<_> = similar.iter().filter(|(names, _)| *names == spelling).collect();
-        match (similar, equal.as_slice()) {
-            ([(_, code)], _) | (_, [(_, code)]) => Ok(*code),
-            ([], _) => Err(text!(both:
-                "bukan desa terdaftar di kontes ini; perbaiki namanya, atau tulis kode {key:?} di [villages]",
-                "is no registered village of this contest; correct the names, or give the code of {key:?} under [villages]"
-            )),
-            _ => {
-                let codes = similar.iter().take(LISTED_MAX).map(|(_, code)| code.to_string());
-                let codes = codes.collect::<Vec<_>>().join(", ");
-                Err(text!(both:
-                    "adalah nama beberapa desa ({codes}); tambahkan kolom wilayah di atasnya ke village, atau tulis kode {key:?} di [villages]",
-                    "is the name of several villages ({codes}); add the column of the level above to village, or give the code of {key:?} under [villages]"
-                ))
-            }
-        }
-    }
-
     /// Whether the first cell of a row's village is the start of a known village's names.
     pub(super) fn begins_village(&self, row: &Row) -> bool {
-        fn begins<T>(names: &BTreeMap<String, T>, start: &str) -> bool {
-            let next = names.range(start.to_owned()..).next();
-            !start.is_empty() && next.is_some_and(|(name, _)| name.starts_with(start))
-        }
         let first = self.cells(row).next().unwrap_or_default();
-        begins(&self.listed, &normalised(first)) || begins(&self.registered, &loose(self.cells(row).take(1)))
+        let start = heading_key(first);
+        let next = self.first_names.range(start.clone()..).next();
+        self.answers.has_start(first)
+            || !start.is_empty() && next.is_some_and(|name| name.starts_with(&start))
     }
 
     /// Whether a row that names no station is near enough to one, as after a typing error.
@@ -238,7 +228,7 @@ impl Places {
             Err(_) if row.check().is_err() => None,
             station => station?.ok(),
         };
-        let line = (!has_several_rows).then(|| row.line());
+        let line = (!has_several_rows).then(|| row.position());
         let unknown = || UNKNOWN_GROUPS | self.hasher.hash_one((self.key(row), row.cell(0), line));
         Ok(station.map_or_else(unknown, StationCode::number))
     }

@@ -4,12 +4,17 @@
 
 mod area;
 mod ballot;
+mod pairs;
 mod staff;
+mod station_columns;
+mod station_rows;
 mod stations;
 #[cfg(test)]
 mod tests;
+mod voters;
 
 pub use area::Area;
 pub use ballot::{ballot_shape, read_ballot};
 pub use staff::accounts;
-pub use stations::{StationList, stations_shape};
+pub use station_columns::stations_shape;
+pub use stations::{District, StationList};

@@ -1,105 +1,233 @@
-//! The table of stations with their voters. It names each village, or gives its code.
+//! The stations of an area with their voters, from a table that names each village or gives its code.
 //!
-//! Invariant: a name is used only if it fits exactly one village of the area.
+//! Invariant: a list exists only if every row has a village and numbers that a station can have.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api_loading::register::Register;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use node_setup::text;
-use table::{Column, Fault, Row, Shape, cell};
-use tally::command::NAME_BYTES_MAX;
+use serde::Serialize;
+use table::{Cause, Fault, Position};
 use tally::region::{Level, RegionCode, StationCode};
 
-use super::Area;
-use crate::constituencies::number;
-use crate::contest_names::in_title_case;
+use super::area::Area;
+use super::station_columns::{self, STATION, TOTAL, VILLAGE, stations_shape};
+use super::station_rows::{SPECIAL_FIRST, StationRow, StationRows, is_data};
+use super::voters::Voters;
+use crate::mapping::Mapping;
+use crate::places::columns::PLACES;
+use crate::places::{self, Answers, Resolution};
 
-const STATION_NUMBER_MAX: u32 = 999;
-/// A station has some hundred voters. The limit catches a code or a district's sum in this column.
-const VOTERS_MAX: u32 = 9_999;
-/// The columns with the names of regions, from the top down.
-const PLACES: [(Level, &str); 3] =
-    [(Level::Regency, "kabupaten_kota"), (Level::District, "kecamatan"), (Level::Village, "desa_kelurahan")];
-
-pub fn stations_shape() -> Shape {
-    // One letter is one typing error away from any short name.
-    let exact = |names: &[&str]| Column { exact: true, ..Column::optional(names) };
-    let columns = vec![
-        Column::required(&["kode_tps", "tps", "no_tps", "nomor_tps", "station", "code"]),
-        Column::optional(&["kabupaten_kota", "kabupaten", "kab_kota", "nama_kabupaten_kota", "regency"]),
-        Column::optional(&["kecamatan", "nama_kecamatan", "distrik", "district"]),
-        Column::optional(&[
-            "desa_kelurahan",
-            "kelurahan_desa",
-            "kelurahan",
-            "desa",
-            "nama_desa_kelurahan",
-            "nama_kelurahan",
-            "nama_desa",
-            "kel_desa",
-            "desa_kel",
-            "nagari",
-            "gampong",
-            "kampung",
-            "village",
-        ]),
-        Column::optional(&["kode_desa", "kode_kelurahan", "kode_desa_kelurahan"]),
-        exact(&["dpt", "jumlah_dpt", "registered", "l_p", "jumlah_pemilih", "pemilih", "jumlah", "total"]),
-        exact(&["laki_laki", "l", "dpt_l", "pemilih_laki_laki"]),
-        exact(&["perempuan", "p", "dpt_p", "pemilih_perempuan"]),
-    ];
-    Shape { columns, skips_sums: true }
-}
+/// A message lists at most this many faults or villages.
+const LISTED_MAX: usize = 20;
+/// The most voters of an ordinary station in 2024.
+const ORDINARY_VOTERS_MAX: u32 = 600;
+/// A village has at least this many voters for each of its stations.
+const VOTERS_PER_STATION_MIN: u32 = 100;
+/// Papua Barat Daya, where KPU numbered most villages otherwise than the shipped list in 2024.
+const RENUMBERED_PROVINCE: u64 = 96;
 
 /// The stations of an area, and the regions that they lie in.
-#[derive(Debug, Default, Eq, PartialEq)]
+#[derive(Debug, Default)]
 pub struct StationList {
-    /// For each station, its registered voters.
-    pub(super) voters: BTreeMap<StationCode, u32>,
+    /// For each station, its registered voters if they are known.
+    pub(super) voters: BTreeMap<StationCode, Option<u32>>,
     pub(super) regions: BTreeMap<RegionCode, String>,
+    /// How names and columns were understood, where that is not obvious.
+    pub notes: Vec<String>,
+    /// What may be wrong, although the list can be stored.
+    pub warnings: Vec<String>,
+}
+
+/// The part of a list that lies in one district.
+#[derive(Debug, Eq, PartialEq, Serialize)]
+pub struct District {
+    pub code: String,
+    pub name: String,
+    pub villages: usize,
+    pub stations: usize,
+    pub voters: u64,
 }
 
 impl StationList {
-    pub fn read(file: &TableFile, area: &Area) -> Result<Self, Failure> {
-        let (mut list, mut lines) = (Self::default(), BTreeMap::new());
-        file.rows_keyed_by(
-            &stations_shape(),
-            |row| is_station(row, area),
-            |row| {
-                let code = station(row, area)?;
-                if let Some(line) = lines.insert(code, row.line()) {
-                    return Err(row.fault(
-                        0,
-                        text!(both:
-                            "sudah ada di baris {line} untuk desa yang sama; tulis satu baris per TPS",
-                            "is in line {line} already, for the same village; write one row for each station"
-                        ),
-                    ));
-                }
-                list.voters.insert(code, voters(row)?);
-                list.add_regions(row, area, code.village())
-            },
-        )?;
+    pub fn read(file: &TableFile, area: &Area, mapping: &Mapping) -> Result<Self, Failure> {
+        station_columns::check_mapping(mapping)?;
+        let shape = stations_shape(mapping);
+        let table = file.table(&shape)?;
+        let checked = table.headers().try_for_each(|header| station_columns::check(&shape, header));
+        checked.map_err(|fault| file.failure(&fault))?;
+        let mut rows = StationRows::new(area, &shape);
+        let read = file.rows_keyed_by(&shape, |row| is_data(row, area), |row| rows.add(row));
+        let resolution =
+            places::resolve(&area.regions, area.code, &rows.places, &Answers::new(&mapping.villages));
+        let mut list = Self::default();
+        let mut faults = list.fill(&rows, &resolution, area);
+        faults.extend(rows.heading.take());
+        if read.is_ok() && !station_columns::is_mapped(&shape, STATION) {
+            faults.extend(counts_instead_of_numbers(&rows));
+        }
+        let mut messages = Vec::from_iter(read.err().map(|failure| failure.text));
+        messages.extend(faults.iter().take(LISTED_MAX).map(|fault| file.failure(fault).text));
+        if !resolution.doubts.is_empty() {
+            messages.push(resolution.report(&area.regions, |doubt| {
+                let column =
+                    PLACES.iter().find(|(level, _)| *level == doubt.level).map_or(VILLAGE, |place| place.1);
+                let name = rows.places[doubt.place].name(doubt.level).unwrap_or_default();
+                file.failure(&rows.first_rows[doubt.place].fault_of(column, name, doubt.cause(&area.regions)))
+                    .text
+            }));
+        }
+        if !messages.is_empty() {
+            return Err(Failure::usage(messages.join("\n")));
+        }
         if list.voters.is_empty() {
             return Err(file.failure(&Fault::of_file(text!(both: "tidak berisi TPS", "has no station"))));
         }
+        list.notes = resolution.notes(&area.regions);
+        if let Some(heading) = table.header().spelling(TOTAL).filter(|_| rows.is_spanned) {
+            list.notes.push(text!(
+                "{heading:?} menaungi tiga kolom; jumlah laki-laki dan perempuan yang dibaca",
+                "{heading:?} stands over three columns; the sum of men and women is read"
+            ));
+        }
+        list.warnings =
+            [list.unknown_voters(), list.gaps(), renumbered(area)].into_iter().flatten().collect();
         Ok(list)
+    }
+
+    /// Adds the rows whose village is known. Returns the first faults among them.
+    fn fill(&mut self, rows: &StationRows<'_>, resolution: &Resolution, area: &Area) -> Vec<Fault> {
+        let mut faults = Vec::new();
+        let mut positions: BTreeMap<StationCode, Position> = BTreeMap::new();
+        let has_voters = rows.stations.iter().any(|row| row.voters.count().is_some());
+        for row in &rows.stations {
+            let Some(Ok(village)) = resolution.village(row.place) else { continue };
+            let Some(code) = StationCode::new(village.number() * 1_000 + u64::from(row.number)) else {
+                continue;
+            };
+            self.voters.insert(code, row.voters.count());
+            let cause = if let Some(first) = positions.insert(code, row.position) {
+                let (number, Cause { indonesian, english }) = (row.number, first.text());
+                Some(text!(both:
+                    "TPS {number} sudah ada di {indonesian} untuk desa yang sama; tulis satu baris per TPS",
+                    "station {number} is in {english} already, for the same village; write one row for each station"
+                ))
+            } else if has_voters && row.voters == Voters::Blank {
+                Some(text!(both:
+                    "jumlah pemilih belum ada, padahal baris lain punya; isi, atau tulis 0 jika belum diketahui",
+                    "the number of voters is missing, though other rows have one; fill it in, or write 0 if it is not known"
+                ))
+            } else {
+                self.add_regions(village, resolution, area).err()
+            };
+            faults.extend(cause.map(|cause| Fault::at(row.position, cause)));
+            if faults.len() == LISTED_MAX {
+                break;
+            }
+        }
+        faults
+    }
+
+    /// Adds a village and the regions above it.
+    fn add_regions(
+        &mut self,
+        village: RegionCode,
+        resolution: &Resolution,
+        area: &Area,
+    ) -> Result<(), Cause> {
+        for region in village.ancestry().filter(|region| *region != RegionCode::NATION) {
+            if self.regions.contains_key(&region) {
+                break;
+            }
+            let name = resolution.name(&area.regions, region);
+            self.regions.insert(region, name.unwrap_or_default().to_owned());
+            name.ok_or_else(|| text!(both:
+                "wilayah {region} tidak ada di daftar bawaan; perbaiki kodenya, atau tulis namanya di kolom kecamatan dan desa_kelurahan",
+                "the shipped list has no region {region}; correct the code, or name it in the columns kecamatan and desa_kelurahan"
+            ))?;
+        }
+        Ok(())
+    }
+
+    fn unknown_voters(&self) -> Option<String> {
+        let count = self.stations_without_voters();
+        (count > 0).then(|| {
+            text!(
+                "TPS tanpa jumlah pemilih: {count}; formulirnya tidak dibandingkan dengan DPT. Untuk menambahkannya, ulangi perintah ini dengan kolom dpt",
+                "stations without a number of voters: {count}; their forms are not compared with the voter list. To add the numbers, repeat this command with a column dpt"
+            )
+        })
+    }
+
+    /// Warns of the villages whose numbers skip a station. In some cities the numbers run on from village to village.
+    fn gaps(&self) -> Option<String> {
+        let codes: Vec<StationCode> =
+            self.codes().into_iter().filter(|code| code.station_number() < SPECIAL_FIRST).collect();
+        let skips = |pair: &&[StationCode]| {
+            pair[0].village() == pair[1].village() && pair[0].number() + 1 < pair[1].number()
+        };
+        let gaps: Vec<StationCode> = codes.windows(2).filter(skips).map(|pair| pair[0]).collect();
+        let first = gaps.first()?;
+        let (count, village, number) =
+            (gaps.len(), self.regions.get(&first.village())?, first.station_number() + 1);
+        Some(text!(
+            "nomor TPS yang terlewat: {count}, antara lain TPS {number} di {village}; periksa apakah ada baris yang hilang",
+            "gaps in the numbers of stations: {count}, such as station {number} in {village}; check whether a row is lost"
+        ))
     }
 
     pub fn codes(&self) -> Vec<StationCode> {
         self.voters.keys().copied().collect()
     }
 
+    /// The codes of the villages that have a station in the list.
+    pub fn villages(&self) -> BTreeSet<RegionCode> {
+        self.voters.keys().map(|code| code.village()).collect()
+    }
+
+    /// The registered voters that are known.
     pub fn voters(&self) -> u64 {
-        self.voters.values().copied().map(u64::from).sum()
+        self.voters.values().flatten().copied().map(u64::from).sum()
+    }
+
+    pub fn stations_without_voters(&self) -> usize {
+        self.voters.values().filter(|voters| voters.is_none()).count()
+    }
+
+    /// The districts that have a station, in the order of their codes.
+    pub fn districts(&self) -> Vec<District> {
+        let district = |(code, name): (&RegionCode, &String)| {
+            let (first, last) = code.station_range()?;
+            let stations = self.voters.range(first..=last);
+            let (first, last) = code.children()?;
+            Some(District {
+                code: code.to_string(),
+                name: name.clone(),
+                villages: self.regions.range(first..=last).count(),
+                stations: stations.clone().count(),
+                voters: stations.filter_map(|(_, voters)| *voters).map(u64::from).sum(),
+            })
+        };
+        self.regions.iter().filter(|(code, _)| code.level() == Level::District).filter_map(district).collect()
+    }
+
+    /// The largest regions of the area that have no station, with their names: regencies, then districts, then villages.
+    pub fn uncovered<'a>(&self, area: &'a Area) -> Vec<(RegionCode, &'a str)> {
+        let is_first_without = |code: &RegionCode| {
+            !self.regions.contains_key(code)
+                && code.parent().is_some_and(|parent| self.regions.contains_key(&parent))
+        };
+        let regions = PLACES.iter().flat_map(|(level, _)| area.regions.inside(*level, area.code));
+        regions.filter(is_first_without).filter_map(|code| Some((code, area.regions.name(code)?))).collect()
     }
 
     /// The names of the area's villages that have no station.
     pub fn empty_villages<'a>(&self, area: &'a Area) -> Vec<&'a str> {
-        let is_empty = |code: &RegionCode| code.level() == Level::Village && !self.regions.contains_key(code);
-        area.names.iter().filter(|(code, _)| is_empty(code)).map(|(_, name)| name.as_str()).collect()
+        let empty =
+            area.regions.inside(Level::Village, area.code).filter(|code| !self.regions.contains_key(code));
+        empty.filter_map(|code| area.regions.name(code)).collect()
     }
 
     /// The rows to store. They rename no stored region.
@@ -113,184 +241,33 @@ impl StationList {
         }
         register
     }
+}
 
-    /// Adds a village and the regions above it. The row names those that the shipped list lacks or spells otherwise.
-    fn add_regions(&mut self, row: &Row, area: &Area, village: RegionCode) -> Result<(), Fault> {
-        for region in village.ancestry().filter(|region| *region != RegionCode::NATION) {
-            let column = PLACES.iter().find(|(level, _)| *level == region.level()).map(|(_, column)| *column);
-            let column = column.filter(|column| !row.cell(*column).is_empty());
-            let name = match (column, area.names.get(&region)) {
-                (Some(column), listed) => own_name(row, column, area, region, listed)?,
-                (None, Some(listed)) => listed.clone(),
-                (None, None) => {
-                    return Err(Fault::of_line(
-                        row.line(),
-                        text!(both:
-                            "wilayah {region} tidak ada di daftar bawaan; perbaiki kodenya, atau tulis namanya di kolom kecamatan dan desa_kelurahan",
-                            "the shipped list has no region {region}; correct the code, or name it in the columns kecamatan and desa_kelurahan"
-                        ),
-                    ));
-                }
-            };
-            self.regions.entry(region).or_insert(name);
-        }
-        Ok(())
+/// Refuses a table with one row for each village, whose voters grow with what it calls the station.
+fn counts_instead_of_numbers(rows: &StationRows<'_>) -> Option<Fault> {
+    if rows.stations.len() > rows.places.len() {
+        return None;
     }
+    let is_village = |row: &&StationRow| {
+        let least = (VOTERS_PER_STATION_MIN * u32::from(row.number)).max(ORDINARY_VOTERS_MAX + 1);
+        row.voters.count().is_some_and(|voters| voters >= least)
+    };
+    let several = rows.stations.iter().filter(|row| row.number > 1);
+    let first = several.clone().find(is_village)?;
+    (several.clone().filter(is_village).count() * 2 > several.count()).then(|| {
+        rows.first_rows[first.place].fault(STATION, text!(both:
+            "tampaknya banyaknya TPS di desa ini, bukan nomornya; tulis satu baris per TPS. Jika memang nomor, tulis tps = \"JUDUL\" di [columns] pada --columns",
+            "seems to be how many stations the village has, not a station's number; write a row for each station. If it is a number, write tps = \"HEADING\" under [columns] in --columns"
+        ))
+    })
 }
 
-/// The name of `region`, which the row names in `column`. Refuses the name of a neighbour, which means a wrong code.
-fn own_name(
-    row: &Row,
-    column: &str,
-    area: &Area,
-    region: RegionCode,
-    listed: Option<&String>,
-) -> Result<String, Fault> {
-    let named = area.named(region.level(), row.cell(column), region.parent().as_slice());
-    match (listed.filter(|_| named.contains(&region)), named.first()) {
-        (Some(listed), _) => Ok(listed.clone()),
-        (None, Some(other)) if listed.is_some() => Err(row.fault(
-            column,
-            text!(both:
-                "berkode {other}, bukan {region}; perbaiki nama atau kodenya",
-                "has the code {other}, not {region}; correct the name or the code"
-            ),
-        )),
-        (None, _) => Ok(in_title_case(&row.name(column, NAME_BYTES_MAX)?)),
-    }
-}
-
-/// The station's number or code, without a leading `TPS`.
-fn station_text(row: &Row) -> &str {
-    let text = row.cell(0);
-    let rest = text.split_at_checked(3).filter(|(start, _)| start.eq_ignore_ascii_case("tps"));
-    rest.map_or(text, |(_, rest)| rest.trim_start_matches([' ', '.', '-']))
-}
-
-/// Whether a line is a station. A line of sums may have a number in that column, and so has the line `(1) (2) (3)`.
-fn is_station(row: &Row, area: &Area) -> bool {
-    // Some villages have names such as `Sum` and `Sub Mander`.
-    let is_place = |text: &str| {
-        PLACES.iter().any(|(level, column)| {
-            row.cell(*column) == text && !area.named(*level, text, &[area.code]).is_empty()
-        })
-    };
-    let cells = || (0..row.header().names.len()).map(|position| row.at(position));
-    // A column that is not read may hold an address such as `Grand Wisata`.
-    let has_village = ["desa_kelurahan", "kode_desa"].into_iter().any(|column| !row.cell(column).is_empty())
-        || cell::code(station_text(row)).is_ok_and(|code| StationCode::parse(&code).is_some());
-    let is_remark = |position: usize, text: &str| {
-        has_village
-            && !cell::is_sum_label(text)
-            && row.header().unused_columns().any(|(unused, _)| unused == position)
-    };
-    let labels_sum = |(position, text): (usize, &str)| {
-        cell::begins_like_sum(text) && !is_place(text) && !is_remark(position, text)
-    };
-    let is_column_number = |(number, text): (usize, &str)| {
-        text.trim_matches(|letter: char| !letter.is_alphanumeric()).parse() == Ok(number)
-    };
-    station_text(row).trim_start_matches(['\'', '=', '"']).starts_with(char::is_numeric)
-        && !cells().enumerate().any(labels_sum)
-        && !(1..).zip(cells().filter(|text| !text.is_empty())).all(is_column_number)
-}
-
-fn station(row: &Row, area: &Area) -> Result<StationCode, Fault> {
-    let text = cell::code(station_text(row)).map_err(|cause| row.fault(0, cause))?;
-    if let Some(code) = StationCode::parse(&text) {
-        return inside(row, "kode_tps", area, code.village()).map(|_| code);
-    }
-    let wrong = || {
-        row.fault(
-            0,
-            text!(both:
-                "harus nomor TPS dari 1 sampai {STATION_NUMBER_MAX}, atau kode TPS dengan 13 angka",
-                "must be a station's number from 1 to {STATION_NUMBER_MAX}, or its code of 13 digits"
-            ),
+fn renumbered(area: &Area) -> Option<String> {
+    let province = area.code.ancestry().find(|region| region.level() == Level::Province)?;
+    (province.number() == RENUMBERED_PROVINCE).then(|| {
+        text!(
+            "di provinsi ini banyak desa punya kode lain di KPU daripada di daftar bawaan; muat hasil dengan nama desanya, jangan dengan kode KPU saja",
+            "in this province KPU has other codes for many villages than the shipped list; load results with their villages' names, never by KPU's codes alone"
         )
-    };
-    let own = cell::count(station_text(row), row.header().separator).ok().flatten();
-    let own = own.filter(|own| (1..=u64::from(STATION_NUMBER_MAX)).contains(own)).ok_or_else(wrong)?;
-    StationCode::new(village(row, area)?.number() * 1_000 + own).ok_or_else(wrong)
-}
-
-fn inside(row: &Row, column: &str, area: &Area, village: RegionCode) -> Result<RegionCode, Fault> {
-    let (name, code) = (area.name(), area.code);
-    if code.contains(village) {
-        return Ok(village);
-    }
-    Err(row.fault(
-        column,
-        text!(both:
-            "di luar {name} ({code}); perbaiki kodenya, atau --region",
-            "lies outside {name} ({code}); correct the code, or --region"
-        ),
-    ))
-}
-
-fn village(row: &Row, area: &Area) -> Result<RegionCode, Fault> {
-    if !cell::is_unknown(row.cell("kode_desa")) {
-        let code = RegionCode::parse(&row.code("kode_desa")?).filter(|code| code.level() == Level::Village);
-        let cause = text!(both: "harus kode desa dengan 10 angka", "must be a village's code of 10 digits");
-        return inside(row, "kode_desa", area, code.ok_or_else(|| row.fault("kode_desa", cause))?);
-    }
-    if row.cell("desa_kelurahan").is_empty() {
-        return Err(Fault::of_line(
-            row.line(),
-            text!(both:
-                "desa TPS ini tidak disebut; isi kolom desa_kelurahan atau kode_desa di setiap baris, tanpa sel gabungan",
-                "names no village; fill in the column desa_kelurahan or kode_desa in every row, without merged cells"
-            ),
-        ));
-    }
-    let mut found = vec![area.code];
-    for (level, column) in PLACES.into_iter().filter(|(_, column)| !row.cell(*column).is_empty()) {
-        let named = area.named(level, row.cell(column), &found);
-        if named.is_empty() {
-            let choices = area.choices(level, &found);
-            return Err(row.fault(
-                column,
-                text!(both:
-                    "tidak ada di daftar bawaan; perbaiki namanya, atau tulis kode desanya di kolom kode_desa. Yang ada: {choices}",
-                    "is not in the shipped list; correct the name, or write the village's code in a column kode_desa. The list has: {choices}"
-                ),
-            ));
-        }
-        found = named;
-    }
-    if let [only] = found.as_slice() {
-        return Ok(*only);
-    }
-    let codes = found.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-    Err(row.fault(
-        "desa_kelurahan",
-        text!(both:
-            "adalah nama beberapa desa ({codes}); isi kolom kecamatan dan kabupaten_kota, atau kode_desa",
-            "is the name of several villages ({codes}); fill in the columns kecamatan and kabupaten_kota, or kode_desa"
-        ),
-    ))
-}
-
-/// The registered voters: the total, or else the sum of men and women. If the row has all three, they must agree.
-fn voters(row: &Row) -> Result<u32, Fault> {
-    let parts = row.count("laki_laki", VOTERS_MAX)?.zip(row.count("perempuan", VOTERS_MAX)?);
-    let sum = parts.map(|(men, women)| men + women).filter(|sum| *sum > 0);
-    if cell::is_unknown(row.cell("dpt")) {
-        let cause = text!(both:
-            "jumlah pemilih belum ada; isi kolom dpt, atau kolom laki_laki dan perempuan",
-            "the number of voters is missing; fill in the column dpt, or the columns laki_laki and perempuan"
-        );
-        return sum.ok_or_else(|| Fault::of_line(row.line(), cause));
-    }
-    let total = number(row, "dpt", VOTERS_MAX)?;
-    match sum.filter(|sum| *sum != total) {
-        Some(sum) => Err(row.fault(
-            "dpt",
-            text!(both:
-                "bukan jumlah laki-laki dan perempuan, yaitu {sum}; perbaiki salah satunya",
-                "is not the sum of men and women, which is {sum}; correct one of them"
-            ),
-        )),
-        None => Ok(total),
-    }
+    })
 }

@@ -10,8 +10,9 @@ mod stations;
 use std::collections::BTreeMap;
 
 use node_client::table_file::TableFile;
-use node_import::feed::{Content, Feed, Layout, Villages};
+use node_import::feed::{Content, Feed, Layout, with_place_columns};
 use node_import::mapping::Mapping;
+use node_import::places::Gazetteer;
 use node_setup::failure::Failure;
 use tally::contest::Contest;
 use tally::region::RegionCode;
@@ -43,13 +44,14 @@ fn presidential() -> Contest {
 
 fn open(text: &str, mapping: &str) -> Result<(TableFile, Layout), Failure> {
     let file = TableFile::embedded("feed", text.as_bytes())?;
-    let mut layout = Layout::new(&presidential(), &toml::from_str::<Mapping>(mapping).unwrap(), None)?;
+    let mapping = with_place_columns(toml::from_str::<Mapping>(mapping).unwrap(), &file);
+    let mut layout = Layout::new(&presidential(), &mapping, None)?;
     if layout.needs_villages(&file) {
-        let mut villages = Villages::default();
+        let mut villages = Gazetteer::default();
         for (code, names) in VILLAGES {
-            villages.add(RegionCode::parse(code).unwrap(), names.map(str::to_owned).into());
+            villages.add_path(RegionCode::parse(code).unwrap(), &names);
         }
-        layout.learn(villages);
+        layout.learn(&file, &villages)?;
     }
     Ok((file, layout))
 }

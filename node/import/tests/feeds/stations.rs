@@ -96,6 +96,13 @@ fn village_is_found_by_its_names_in_the_register() {
 }
 
 #[test]
+fn headings_of_setup_need_no_mapping() {
+    let text = "nama_kec,Kelurahan,No. TPS,suara_p1,suara_p2,suara_p3\nDistrik Cikonneng,Kampung Suka Maju,1,100,20,5\n";
+    let read = votes_of(contents(text, "").unwrap());
+    assert_eq!(Vec::from_iter(read), [(3_207_022_002_001, vec![100, 20, 5])]);
+}
+
+#[test]
 fn mapping_combines_rows_of_one_station_into_a_form() {
     let mapping = "station = 'tps'\nvillage = 'desa'\ncompute_sums = true\n[villages]\nTidung = '31.01.02.1001'\n\
         [only]\njenis = 'presiden'\n[rows]\nkey = 'pilihan'\ncount = 'suara'\nabsent_is_zero = true\n\

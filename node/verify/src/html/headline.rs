@@ -30,7 +30,8 @@ impl Layout<'_> {
         }
         let (stations, _) = unlogged_counts(self.page.block("progres"));
         let done = percent(progress(numbers.counted_forms(), stations));
-        expected.push(format!(", setelah {done} {}.", progress_words(numbers)));
+        let part = if self.is_partial() { ", hanya di sebagian wilayah pemilihan" } else { "" };
+        expected.push(format!(", setelah {done} {}{part}.", progress_words(numbers)));
         self.block("ringkas", &expected)
     }
 }

@@ -70,8 +70,16 @@ impl Layout<'_> {
         self.block("garis", &notes).map(|()| Axis { scale, line })
     }
 
+    /// Whether the page says that only a part of the voters is counted. The log lacks the register, so the page is trusted.
+    pub(super) fn is_partial(&self) -> bool {
+        self.page.block("pita").iter().any(|notice| notice.starts_with("Hanya sebagian "))
+    }
+
     /// The sentences about the rule and the count's position, and whether the bars must mark half of the votes.
     fn rule(&self, region: RegionCode, numbers: &Numbers, children: &[Child]) -> (Vec<String>, bool) {
+        if self.is_partial() {
+            return (Vec::new(), false);
+        }
         let (contest, shown) = (self.contest, self.page.block("garis"));
         let kind = contest.kind.trim().to_ascii_lowercase();
         let level = match kind.as_str() {

@@ -4,6 +4,7 @@ use tally::amendment::{
     Amendment, AmendmentRecord, ContestStatus, MasterData, Obstacle, Rehearsal, Subject, ValueChange,
     Withdrawal,
 };
+use tally::contest::PartialCoverage;
 use tally::disqualification::Disqualification;
 
 use super::rows::ContestV1;
@@ -23,6 +24,9 @@ choice! {
         9 => BeginRehearsal,
         10 => EndRehearsal,
         11 => SetDisqualified { contest: String, option: String, disqualified: bool },
+        // Available from feature level 11 on.
+        12 => SetCoverage { contest: String, coverage: Option<PartialCoverageV1> },
+        13 => SetLeftOut { contest: String, station: u64, left_out: bool },
     }
 }
 
@@ -52,6 +56,13 @@ choice! {
         // Available from feature level 10 on.
         14 => EntryFull,
         15 => TooMuchWork,
+        // Available from feature level 11 on.
+        16 => BeforePoll,
+        17 => CountOpening,
+        18 => PollBegun,
+        19 => NewVote,
+        20 => ClosedForGood,
+        21 => StationHasForm,
     }
 }
 
@@ -73,7 +84,7 @@ record! {
 
 record! {
     ContestStatusV1 for ContestStatus { index: u64, retired: bool, successor: Option<String> }
-        without disqualified, spare_per_mille
+        without disqualified, spare_per_mille, closing, is_final, coverage, left_out
 }
 
 record! {
@@ -82,9 +93,14 @@ record! {
 }
 
 record! {
+    /// Available from feature level 11 on.
+    PartialCoverageV1 for PartialCoverage { villages: u32, villages_all: u32 }
+}
+
+record! {
     RehearsalV1 for Rehearsal { index: u64, cleared_index: Option<u64> }
 }
 
 record! {
-    MasterDataV1 for MasterData { index: u64, rehearsal: Option<RehearsalV1>, first_valid_request: u64 } without rehearsal_ended_at
+    MasterDataV1 for MasterData { index: u64, rehearsal: Option<RehearsalV1>, first_valid_request: u64 } without rehearsal_ended_at, phases
 }

@@ -11,6 +11,7 @@ mod form;
 mod log;
 mod organiser;
 mod outcomes;
+mod phases;
 mod rows;
 
 pub(super) use amendments::{
@@ -22,6 +23,7 @@ pub(super) use complaints::{ComplaintV1, ComplaintsV1};
 pub(super) use log::{LogNodeV1, LogStateV1, SignaturesV1};
 pub(super) use organiser::{OrganiserV1, ProfileV1};
 pub(super) use outcomes::{AnswersV1, RequestRecordV1};
+pub(super) use phases::{ContestStatusV2, PastRegionV1, PastStationV1, PhasesV1, RemovedFormV1};
 pub(super) use rows::{
     AccountV1, AggregateV1, ChangeV1, ContestV1, EarlierResultV1, EpochV1, EventV1, ImportMarkV1, LedgerV1,
     NeighbourhoodV1, NodeReleaseV1, QueuedRequestV1, RegionV1, ResentCountsV1, SeatPlanV1, SessionV1,

@@ -23,6 +23,7 @@ use crate::station::{EventKind, Reading, Readings, Submission, Tally, TallyState
 
 use super::draft::{Case, Draft};
 use super::error::{CommandResult, Contradiction, DecideError};
+use super::phase;
 use super::sums::SumsChange;
 use super::tallying::{Remarks, Step, Target, TargetRows, undone_report, write};
 
@@ -48,6 +49,7 @@ pub(super) fn accept(
     before: Option<&Tally>,
     submission: &Submission,
 ) -> CommandResult {
+    let count_kind = phase::count_kind(case, found, submission.count_kind)?;
     check_submission(case, found, by, submission, draft.ledger.level)?;
     let neighbours = case.rows.neighbourhood(found.contest.id, found.station.code.village())?;
     let no_neighbours = Neighbourhood::default();
@@ -75,7 +77,7 @@ pub(super) fn accept(
         reason: submission.reason.clone(),
         attachments: submission.attachments.clone(),
         observed_at: submission.observed_at,
-        count_kind: submission.count_kind,
+        count_kind,
         ..Remarks::default()
     };
     let accepted = AcceptedForm {

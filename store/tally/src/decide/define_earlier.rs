@@ -8,6 +8,7 @@ use crate::outcome::DefinitionProblem;
 use crate::region::RegionCode;
 use crate::row::{Row, RowKey};
 
+use super::closing;
 use super::definitions::{Count, malformed, with_positions};
 use super::draft::{Case, Draft};
 use super::error::CommandResult;
@@ -37,6 +38,9 @@ pub(super) fn decide(
         if before == after {
             count.unchanged();
             continue;
+        }
+        if let Some(stored) = case.rows.contest(contest)? {
+            closing::check_open(case, stored)?;
         }
         if before.is_some() {
             count.changed();

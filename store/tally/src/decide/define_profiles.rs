@@ -6,6 +6,7 @@ use crate::organiser::{Profile, ProfileProblem, profile_problem};
 use crate::outcome::{DefinitionProblem, Refusal};
 use crate::row::{Row, RowKey};
 
+use super::closing;
 use super::definitions::{Count, malformed};
 use super::draft::{Case, Draft};
 use super::error::CommandResult;
@@ -34,6 +35,7 @@ pub(super) fn decide(
     }
     let before = case.rows.profiles(id)?.unwrap_or_default();
     if before != profiles {
+        closing::check_open(case, contest)?;
         if profiles.is_empty() {
             draft.delete(RowKey::Profiles(id));
         } else {

@@ -16,6 +16,7 @@ use crate::station::Station;
 
 use super::amend::edit::Edit;
 use super::amend::{forms, open_region};
+use super::closing;
 use super::definitions::{Count, check_length, malformed, with_positions};
 use super::draft::Draft;
 use super::error::{CommandResult, Stop};
@@ -78,7 +79,9 @@ fn propagate_change(
 ) -> Result<(), Stop> {
     if before.registered != after.registered && draft.ledger.leaves > 0 {
         for contest in &edit.case.rows.contests_at(after.code) {
-            forms::reevaluate(edit, draft, contest, after)?;
+            if !closing::is_frozen(edit.case, contest) {
+                forms::reevaluate(edit, draft, contest, after)?;
+            }
         }
     }
     let values = |station: &Station| {

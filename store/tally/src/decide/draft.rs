@@ -104,6 +104,10 @@ impl Draft {
         self.rows.insert(key, None);
     }
 
+    pub(super) fn keys(&self) -> impl Iterator<Item = &RowKey> {
+        self.rows.keys()
+    }
+
     pub(super) fn change_sums(&mut self, change: SumsChange) {
         self.work += change.work();
         self.sums.push(change);

@@ -12,6 +12,7 @@ mod attach;
 mod certifier_steps;
 mod certify;
 mod close_session;
+mod closing;
 mod complain;
 mod correct;
 mod define_accounts;
@@ -29,11 +30,13 @@ mod error;
 mod expire_sessions;
 mod form_step;
 mod found_cluster;
+mod imports;
 mod log;
 mod mark;
 mod note_start;
 mod observe;
 mod open_session;
+mod phase;
 mod raise_level;
 mod read;
 mod region_counts;
@@ -56,7 +59,7 @@ use crate::command::{Command, Header, Item, Principal, log_time};
 use crate::epoch::RESEND_LEVEL;
 use crate::log::LOG_LEVEL;
 use crate::outcome::{Answer, Outcome, Refusal};
-use crate::row::Ledger;
+use crate::row::{Ledger, RowKey};
 use crate::state::State;
 use crate::station::IMPORT_LEVEL;
 use crate::work::{BUDGET_LEVEL, ENTRY_WORK_MAX};
@@ -113,6 +116,9 @@ fn draft_decision(
             let work = draft.work;
             draft = Draft::new(&case);
             draft.work = work;
+            if matches!(refusal, Refusal::StaleRevision { .. }) {
+                imports::confirm(&case, &mut draft, &item.command)?;
+            }
             Outcome::Refused(refusal)
         }
         Err(Stop::Failed(error)) => return Err(error),
@@ -196,7 +202,7 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
         Command::Found { cluster, name, epoch, next_node } => {
             found_cluster::decide(&caller, draft, *cluster, name, *epoch, *next_node)
         }
-        Command::RaiseLevel { level } => raise_level::decide(&caller, draft, *level),
+        Command::RaiseLevel { level } => raise_level::decide(case, &caller, draft, *level),
         Command::AllocateNode => allocate_node::decide(&caller, draft),
         Command::DefineRegions(regions) => define_regions::decide(edit, draft, regions),
         Command::DefineStations(stations) => define_stations::decide(edit, draft, stations),
@@ -254,6 +260,10 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
             form_step::decide(case, &caller, draft, Target { contest: *contest, station: *station }, step)
         }
     }?;
+    closing::keep_register(case, draft)?;
+    if draft.keys().any(|key| matches!(key, RowKey::Contest(_))) {
+        phase::follow_poll_day(case, draft)?;
+    }
     draft.check_work()?;
     Ok(outcome)
 }

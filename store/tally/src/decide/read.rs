@@ -14,13 +14,13 @@ use crate::aggregate::Aggregate;
 use crate::complaint::{Complaint, Complaints};
 use crate::contest::Contest;
 use crate::earlier::EarlierResult;
-use crate::ids::{AccountId, AttachmentId, ContestId, NodeId, RequestKey, SessionId};
+use crate::ids::{AccountId, AttachmentId, ContestId, ImportId, NodeId, RequestKey, SessionId};
 use crate::log::{FeedPosition, LogState, Signatures};
 use crate::neighbourhood::Neighbourhood;
 use crate::region::{Region, RegionCode, StationCode};
 use crate::row::{Change, Ledger, NodeRelease, QueuedRequest, RequestRecord, Row, RowKey, RowMap};
 use crate::seats::SeatPlan;
-use crate::state::{RowError, State};
+use crate::state::{Contests, RowError, State};
 use crate::station::{Event, Station, Tally};
 
 /// Initial capacity of a `Reader`, in rows. The decision on a form without photos reads this many rows.
@@ -37,6 +37,7 @@ pub(super) struct Reader<'s> {
 /// A `dyn` interface to a [`Reader`] that hides its lifetime parameter.
 trait Source {
     fn get(&self, key: &RowKey) -> Result<Option<&Row>, RowError>;
+    fn contests(&self) -> Contests;
     fn contests_at(&self, village: RegionCode) -> Vec<Arc<Contest>>;
     fn feed(&self, first: FeedPosition, limit: usize) -> Result<Vec<(FeedPosition, Change)>, RowError>;
 }
@@ -58,6 +59,10 @@ impl<'s> Reader<'s> {
 impl Source for Reader<'_> {
     fn get(&self, key: &RowKey) -> Result<Option<&Row>, RowError> {
         Ok(self.state.borrow_mut().row(key)?.map(|row| &**self.kept.alloc(row)))
+    }
+
+    fn contests(&self) -> Contests {
+        self.state.borrow().contests()
     }
 
     fn contests_at(&self, village: RegionCode) -> Vec<Arc<Contest>> {
@@ -103,12 +108,23 @@ impl<'a> Rows<'a> {
         Self { changed: Some(changed), ..self }
     }
 
-    fn get(self, key: &RowKey) -> Result<Option<&'a Row>, RowError> {
+    pub(super) fn get(self, key: &RowKey) -> Result<Option<&'a Row>, RowError> {
         let drafted = self.changed.and_then(|changed| changed.get(key));
         drafted.map_or_else(|| self.source.get(key), |row| Ok(row.as_deref()))
     }
 
-    /// The contests that are held at a station, including retired ones.
+    /// All contests, including retired ones.
+    pub(super) fn contests(self) -> Contests {
+        let mut contests = self.source.contests();
+        for row in self.changed.into_iter().flat_map(RowMap::values) {
+            if let Some(Row::Contest(contest)) = row.as_deref() {
+                Arc::make_mut(&mut contests).insert(contest.id, Arc::clone(contest));
+            }
+        }
+        contests
+    }
+
+    /// The contests whose regions contain a station, including retired ones.
     pub(super) fn contests_at(self, station: StationCode) -> Vec<Arc<Contest>> {
         self.source.contests_at(station.village())
     }
@@ -127,6 +143,9 @@ impl<'a> Rows<'a> {
         station(code: StationCode) -> Station = Station, RowKey::Station(code);
         contest(id: ContestId) -> Contest = Contest, RowKey::Contest(id);
         resent(epoch: u64) -> crate::epoch::ResentCounts = Resent, RowKey::Resent(epoch);
+        removed(number: u64) -> crate::removed::RemovedForm = Removed, RowKey::Removed(number);
+        confirmers(index: u64, item: u16) -> [ImportId] = Confirmers, RowKey::Confirmers(index, item);
+        import_owner(import: ImportId) -> AccountId = Import, RowKey::Import(import, 0);
         log() -> LogState = Log, RowKey::Log;
         storage() -> crate::storage::StorageChoice = Storage, RowKey::Storage;
         sites() -> crate::sites::Sites = Sites, RowKey::Sites;

@@ -72,7 +72,7 @@ pub(super) fn tallied(
     }
 }
 
-/// Stores the answer under the request key. `Unauthenticated` is not stored, so that the client can sign in again and
+/// Stores the answer under the request key. `Unauthenticated` and `CountOpening` are not stored, so that the client can
 /// retry with the same key.
 pub(super) fn remember(
     case: &Case<'_>,
@@ -80,7 +80,10 @@ pub(super) fn remember(
     request: &RequestIdentity,
     outcome: &Outcome,
 ) -> Result<(), DecideError> {
-    if matches!(outcome, Outcome::Refused(Refusal::Unauthenticated)) {
+    if matches!(
+        outcome,
+        Outcome::Refused(Refusal::Unauthenticated | Refusal::Obstructed(Obstacle::CountOpening))
+    ) {
         return Ok(());
     }
     let answer = draft

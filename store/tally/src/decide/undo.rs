@@ -15,6 +15,7 @@ use crate::work;
 use super::amend::forms::reevaluated;
 use super::draft::{Case, Draft};
 use super::error::{CommandResult, Contradiction, Stop};
+use super::imports;
 use super::rights::Caller;
 use super::sums::SumsChange;
 use super::tallying::{Remarks, Step, Target, check_reason_text, find, write};
@@ -32,9 +33,10 @@ pub(super) fn decide(
     check_reason_text(reason)?;
     let Some(current) = case.rows.tally(target.contest, target.station)? else { return Ok(Outcome::Done) };
     let history = history(case, draft, target, current)?;
+    let is_confirmed = imports::withdraw(case, draft, import, &history)?;
     let (kept, before) = match UndoState::of(import, &history) {
-        Some(UndoState::Pending { kept, before }) => (kept, before),
-        Some(UndoState::Undone(_)) | None => return Ok(Outcome::Done),
+        Some(UndoState::Pending { kept, before }) if !is_confirmed => (kept, before),
+        Some(UndoState::Pending { .. } | UndoState::Undone(_)) | None => return Ok(Outcome::Done),
         Some(UndoState::Changed(_)) => {
             let digest = Some(current.digest);
             return Err(Refusal::StaleRevision { current_revision: current.revision, digest }.into());

@@ -12,7 +12,7 @@ use super::layout::Layout;
 use super::sums::{Election, SUMMED_LEVEL, Step, province_of, shift};
 use crate::contest::Contest;
 use crate::ids::ContestId;
-use crate::region::{Region, RegionCode};
+use crate::region::{Region, RegionCode, StationCode};
 use crate::row::{Row, RowKey};
 
 /// One of an election's sums fell below zero when a row was subtracted. The catalog is then wrong, and must be loaded
@@ -82,6 +82,13 @@ impl Catalog {
         let mut contests: Vec<_> = constituencies.map(|constituency| &constituency.contest).collect();
         contests.extend(self.singles().filter(|contest| contest.held_in(region)));
         contests.sort_by_key(|contest| contest.id);
+        contests
+    }
+
+    /// The contests in which a station takes part, sorted by identifier.
+    pub fn contests_at(&self, station: StationCode) -> Vec<&Arc<Contest>> {
+        let mut contests = self.contests_in(station.village());
+        contests.retain(|contest| !contest.leaves_out(station));
         contests
     }
 

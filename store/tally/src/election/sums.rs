@@ -37,6 +37,14 @@ impl Coverage {
         self.shift(region, &u64::strict_add);
     }
 
+    /// Subtracts one of the counted stations.
+    pub fn remove(&mut self, station: &crate::station::Station) {
+        self.stations = self.stations.saturating_sub(1);
+        self.registered = self.registered.saturating_sub(station.registered.unwrap_or(0).into());
+        self.stations_registered =
+            self.stations_registered.saturating_sub(station.registered.is_some().into());
+    }
+
     fn shift(&mut self, region: &Region, step: Step<'_>) {
         self.stations = step(self.stations, region.stations);
         self.registered = step(self.registered, region.registered);

@@ -17,6 +17,7 @@ use crate::form::LONE_TOTAL_LEVEL;
 use crate::ids::{AccountId, AttachmentId, ContestId, ImportId, LogTime, NodeId};
 use crate::log::{CheckpointKind, Cosigned, LogCommand, NodeSignature, SignedText};
 use crate::organiser::{Image, LogoChange, ORGANISER_LEVEL, OrganiserChange, Profile};
+use crate::phases::PHASES_LEVEL;
 use crate::principal::Principal;
 use crate::row::{Row, RowKey};
 use crate::sample::{self, FOUNDED_AT, World, item, ppwp, region, station};
@@ -25,7 +26,7 @@ use crate::sites::SitesChange;
 use crate::station::{CountKind, IMPORT_LEVEL, Submission};
 
 use super::script::Script;
-use super::{steps, world};
+use super::{phases, steps, world};
 
 /// Station codes that are unused at the start of a history.
 const FREE_CODES: [&str; 2] = ["1101012002002", "1201012001002"];
@@ -71,6 +72,11 @@ impl Recorder {
             } else {
                 self.entry(sample::ADMIN, [item(presentation(script)?)].into());
             }
+            return Some(());
+        }
+        if level >= PHASES_LEVEL && (0xc0..0xd0).contains(&choice) {
+            let (principal, amendment) = phases::next(script)?;
+            self.entry(principal, [item(amend(amendment))].into());
             return Some(());
         }
         if level >= IMPORT_LEVEL && choice >= 0xd0 {

@@ -5,6 +5,7 @@
 #![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
 
 mod history;
+mod phases;
 mod script;
 mod steps;
 mod world;

@@ -181,6 +181,11 @@ impl<'a, S: Source> Check<'a, S> {
             | (RowKey::Storage, Row::Storage(_))
             | (RowKey::Sites, Row::Sites(_))
             | (RowKey::Import(..), Row::Import(_))
+            | (RowKey::PastRegion(..), Row::PastRegion(_))
+            | (RowKey::PastStation(..), Row::PastStation(_))
+            | (RowKey::Removed(_), Row::Removed(_))
+            | (RowKey::Confirmers(..), Row::Confirmers(_))
+            | (RowKey::Confirmation(..), Row::Confirmation(_))
             | (RowKey::Node(_), Row::Node(_)) => {}
             (RowKey::Organiser, Row::Organiser(organiser)) => {
                 self.require(organiser.is_valid(), Violation::Kind(key.clone()));
@@ -338,8 +343,9 @@ impl<'a, S: Source> Check<'a, S> {
         };
         let digest = defined.map(|contest: &Contest| form_digest(&tally.form, contest));
         let place = self.rows.row(&RowKey::Station(station));
+        let is_final = defined.is_some_and(|contest| contest.status.is_final);
         let held = defined.is_some()
-            && matches!(place.as_deref(), Some(Row::Station(station)) if station.withdrawal.is_none());
+            && matches!(place.as_deref(), Some(Row::Station(station)) if station.withdrawal.is_none() || is_final);
         self.require(held, Violation::NotHeld(contest, station));
         self.require(digest == Some(tally.digest), Violation::Digest(contest, station));
         let whole = history::walk(self.rows, contest, station, tally).is_some();

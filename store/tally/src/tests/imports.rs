@@ -50,6 +50,35 @@ fn is_missing(world: &World, code: &str) -> bool {
 }
 
 #[test]
+fn undo_leaves_a_form_that_a_later_import_confirmed_until_that_is_undone() {
+    let mut world = at_level(crate::LEVEL_NEWEST);
+    for code in [FIRST, HERE] {
+        world.accept(importer(1), report_of(code, whole()));
+    }
+    world.refusal(importer(2), report_of(HERE, whole()));
+    world.refusal(importer(2), report_of(FIRST, shifted(1)));
+    let mut other_invalid = whole();
+    other_invalid.form.invalid = Some(99);
+    world.refusal(importer(2), report_of(FIRST, other_invalid));
+    for code in [FIRST, HERE] {
+        world.accept(ADMIN, undo_of(code, 1));
+    }
+    assert!(is_missing(&world, FIRST) && !is_missing(&world, HERE));
+    world.accept(ADMIN, undo_of(HERE, 2));
+    world.accept(ADMIN, undo_of(HERE, 1));
+    assert!(is_missing(&world, HERE));
+}
+
+#[test]
+fn other_account_cannot_write_in_the_name_of_an_import() {
+    let mut world = at_level(crate::LEVEL_NEWEST);
+    world.accept(importer(1), report_of(FIRST, whole()));
+    let Principal::Session { account, session } = OFFICER else { unreachable!() };
+    let officer = Principal::Import { account, session, import: ImportId([1; 8]) };
+    assert_eq!(world.refusal(officer, report_of(HERE, whole())), Refusal::Forbidden);
+}
+
+#[test]
 fn undone_report_leaves_the_station_missing_until_its_officer_reports() {
     let mut world = at_level(IMPORT_LEVEL);
     let attachments = [AttachmentId([1; 32])].into();

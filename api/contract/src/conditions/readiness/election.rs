@@ -138,6 +138,14 @@ pub(super) fn sign_ins(evidence: &Evidence<'_>) -> Finding {
 
 pub(super) fn rehearsal(evidence: &Evidence<'_>) -> Finding {
     let language = evidence.language;
+    if let Some(day) = &evidence.newest.rehearsal_until {
+        let text = text!(
+            language,
+            "formulir adalah latihan sampai {day} pukul 00.00, lalu dihapus dengan sendirinya; pastikan hari itu benar",
+            "forms are practice until 00:00 on {day}, and are then removed without a command; make sure that the day is right"
+        );
+        return (State::Ok, text);
+    }
     evidence.of_kinds(State::Failed, &[Kind::Rehearsal]).unwrap_or_else(|| {
         if !evidence.newest.untried {
             return (

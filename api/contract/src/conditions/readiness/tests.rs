@@ -28,6 +28,7 @@ fn ready() -> Vec<Readiness> {
         scanned: node < 4,
         contests: 1,
         untried: false,
+        rehearsal_until: None,
         coverage: Some(Coverage { stations: 40, officers: 40, ..Coverage::default() }),
     };
     (1..=4).map(answer).collect()

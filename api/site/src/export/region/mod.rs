@@ -11,6 +11,7 @@ mod order;
 mod service;
 mod sheet;
 mod stations;
+mod totals;
 mod writer;
 
 #[cfg(test)]

@@ -1,13 +1,15 @@
 //! Builds the printable tables (sheets) of a region's results, with a row for each child region or station.
 //!
-//! Every option has a column on one of the sheets, and a note gives the option's name. Every sheet has the totals, the
-//! progress and the notices.
+//! The first sheets have a column for each contestant, where a party has its total. For party lists, further sheets have
+//! a column for each box. A note names each column. Every sheet has the totals, the progress and the notices.
 
+use api_contract::ballot::OWN_BOX;
 use api_contract::demo;
 use api_reads::notices::NoticeKind;
-use api_reads::standing::{BallotLine, Count, Figure, Standing};
+use api_reads::standing::{BallotLine, Contestant, Count, Figure, Score, Standing};
 use tally::shares::FigureKind;
 
+use super::totals::TotalsRow;
 use crate::export::sheet::{Column, Sheet, Value};
 use crate::web;
 
@@ -21,21 +23,72 @@ const FIGURES: [(FigureKind, &str); 3] = [
     (FigureKind::Total, "Jumlah suara"),
 ];
 
+const TOTALS_LEGEND: &str =
+    "Suara partai adalah jumlah suara partai dan calonnya. Rinciannya ada di bagian-bagian terakhir.";
+const BOXES_LEGEND: &str = "Rincian suara partai dan calon. Jumlah tiap partai ada di bagian-bagian pertama.";
+
+/// A column of votes.
+#[derive(Clone, Copy)]
+enum Votes<'a> {
+    Total(&'a Contestant),
+    /// A box of a party's list: that of the party itself, or of a candidate.
+    Part(&'a BallotLine),
+}
+
+impl Votes<'_> {
+    fn score(self, count: &Count) -> Score {
+        match self {
+            Self::Total(contestant) => count.score(contestant),
+            Self::Part(line) => count.option(line.position),
+        }
+    }
+
+    fn heading(self) -> String {
+        match self {
+            Self::Part(line) if line.is_own_box => format!("No. {} (partai saja)", line.number),
+            Self::Total(Contestant { head: line, .. }) | Self::Part(line) => format!("No. {}", line.number),
+        }
+    }
+
+    /// The column's name and share. A party's own box has no share, which readers would take for the party's.
+    fn note(self, count: &Count) -> String {
+        let (Self::Total(Contestant { head: line, .. }) | Self::Part(line)) = self;
+        let name = format!("{}. {}", line.number, line.option.name);
+        if line.is_own_box && matches!(self, Self::Part(_)) {
+            return format!("{name} ({OWN_BOX})");
+        }
+        let party = line.option.party.as_ref().filter(|_| !line.option.is_party());
+        let party = party.map(|party| format!(" ({party})")).unwrap_or_default();
+        let share = self.score(count).share().map(|share| format!(": {}", share.text())).unwrap_or_default();
+        format!("{name}{party}{share}")
+    }
+}
+
 /// Splits the results into sheets. Each sheet has a row for every child and a row of totals.
 pub(super) fn parts(standing: &Standing) -> Vec<Sheet> {
-    let lines = standing.lines();
     // If all of the region's forms give a figure, so do those of each child.
     let has_bases = FIGURES.iter().any(|(kind, _)| standing.count().figure(*kind).is_partial());
-    // Spread the options evenly over the sheets. A contest without options gets one sheet.
-    let count = lines.len().div_ceil(if has_bases { OPTIONS_BESIDE_BASES_MAX } else { OPTIONS_MAX }).max(1);
-    let mut parts: Vec<&[BallotLine]> = lines.chunks(lines.len().div_ceil(count).max(1)).collect();
+    let columns_max = if has_bases { OPTIONS_BESIDE_BASES_MAX } else { OPTIONS_MAX };
+    let totals: Vec<Votes<'_>> = standing.contestants().iter().map(Votes::Total).collect();
+    let lists = standing.contestants().iter().filter(|one| one.head.is_own_box);
+    let boxes: Vec<Votes<'_>> =
+        lists.flat_map(|party| [&party.head].into_iter().chain(&party.candidates)).map(Votes::Part).collect();
+    let mut parts = Vec::new();
+    for (columns, legend) in [(&totals, TOTALS_LEGEND), (&boxes, BOXES_LEGEND)] {
+        // Spread the columns evenly over the sheets.
+        let count = columns.len().div_ceil(columns_max).max(1);
+        let legend = (!boxes.is_empty()).then_some(legend);
+        parts.extend(columns.chunks(columns.len().div_ceil(count).max(1)).map(|part| (part, legend)));
+    }
+    // A contest without options gets one sheet.
     if parts.is_empty() {
-        parts.push(&[]);
+        parts.push((&[], None));
     }
     let (all, title) = (parts.len(), title(standing));
-    let titled = |(number, part): (usize, &[BallotLine])| {
+    let titled = |(number, (part, legend)): (usize, (&[Votes<'_>], Option<&str>))| {
         let title = if all > 1 { format!("{title}, bagian {number} dari {all}") } else { title.clone() };
         let mut sheet = Sheet { title, ..sheet(standing, part) };
+        sheet.notes.extend(legend.map(str::to_owned));
         sheet.notes.extend(has_bases.then(|| Figure::CELL_LEGEND.to_owned()));
         if number == all {
             sheet.endnotes = statement(standing);
@@ -85,39 +138,35 @@ pub(super) fn statement(standing: &Standing) -> Vec<String> {
     sentences
 }
 
-fn sheet(standing: &Standing, lines: &[BallotLine]) -> Sheet {
+fn sheet(standing: &Standing, votes: &[Votes<'_>]) -> Sheet {
     let has_held = standing.progress().held() > 0;
     let column = |name: &str, numeric| Column { name: name.to_owned(), numeric };
     let mut columns = vec![column(web::children_words(standing.code().level()), false)];
-    columns.extend(lines.iter().map(|line| column(&format!("No. {}", line.number), true)));
+    columns.extend(votes.iter().map(|votes| column(&votes.heading(), true)));
     columns.extend(FIGURES.map(|(_, name)| column(name, true)));
     columns.extend([column("TPS masuk", true), column("Dari", true)]);
     columns.extend(has_held.then(|| column("Ditahan", true)));
-    let row = |name: String, count: &Count| {
+    let row = |name: String, count: &Count, kind: TotalsRow| {
         let mut row = vec![Value::Text(name)];
-        row.extend(
-            lines.iter().map(|line| Value::from(count.on_forms().map(|votes| votes.at(line.position)))),
-        );
+        let cell =
+            |votes: &Votes<'_>| Value::from(count.on_forms().map(|_| (kind.votes)(votes.score(count))));
+        row.extend(votes.iter().map(cell));
         row.extend(FIGURES.map(|(kind, _)| Value::Text(count.figure(kind).cell())));
         row.extend([count.progress().counted(), count.progress().stations()].map(Value::Count));
         row.extend(has_held.then(|| Value::Count(count.progress().held())));
         row
     };
-    let children = standing.children().iter().map(|child| row(standing.label(child), &child.count));
-    let note = |line: &BallotLine| {
-        let party = line.option.party.as_ref().filter(|_| !line.option.is_party());
-        let party = party.map(|party| format!(" ({party})")).unwrap_or_default();
-        let share = standing.count().option(line.position).share();
-        let share = share.map(|share| format!(": {}", share.text())).unwrap_or_default();
-        format!("{}. {}{party}{share}", line.number, line.option.name)
-    };
+    let children =
+        standing.children().iter().map(|child| row(standing.label(child), &child.count, TotalsRow::ON_FORMS));
+    let totals =
+        TotalsRow::all(standing).iter().map(|kind| row(kind.label.to_owned(), standing.count(), *kind));
     Sheet {
-        notes: lines.iter().map(note).collect(),
+        notes: votes.iter().map(|votes| votes.note(standing.count())).collect(),
         source: source_line(standing),
         organiser: std::sync::Arc::clone(standing.organiser()),
         file: format!("{}-{}", standing.contest().id, standing.code()),
         columns,
-        rows: children.chain([row("Jumlah".to_owned(), standing.count())]).collect(),
+        rows: children.chain(totals).collect(),
         ..Sheet::default()
     }
 }

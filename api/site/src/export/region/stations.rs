@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use api_reads::closed::ContestView;
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
 use api_reads::regions::path_to;
-use api_reads::stations::count_kinds;
-use api_reads::walk::with_forms;
+use api_reads::walk::{count_kinds, with_forms};
 use tally::contest::Contest;
 use tally::region::{Level, RegionCode, StationCode};
 use tally::station::{CountKind, Station, Tally};
@@ -39,7 +39,8 @@ impl Villages {
         contest: Arc<Contest>,
         region: RegionCode,
     ) -> Result<Self, ReadError> {
-        let names = path_to(&*view, region)?.into_iter().map(|step| step.name).collect();
+        let names =
+            path_to(&*ContestView::of(&*view, &contest), region)?.into_iter().map(|step| step.name).collect();
         Ok(Self { view, contest, waiting: vec![(region, names)] })
     }
 
@@ -54,7 +55,8 @@ impl Villages {
                 let kinds = count_kinds(&*self.view, &self.contest, code)?;
                 return Ok(Some(Village { names, stations, kinds }));
             }
-            for region in self.view.regions_below(code)?.into_iter().rev() {
+            let view = &*ContestView::of(&*self.view, &self.contest);
+            for region in view.regions_below(code)?.into_iter().rev() {
                 if elections::held_in(&*self.view, &self.contest, region.code) {
                     let mut below = names.clone();
                     below.push(region.name);

@@ -194,15 +194,22 @@ fn pdf_has_every_option_of_a_long_ballot() {
     let view = Arc::new(ModelView::new(world.model.rows().clone(), world.index, 0, ""));
     let order = Order { contest: ppwp(), region: RegionCode::NATION, format: Format::Pdf, packed: false };
     let (pages, text) = pdf_text(&export(view, order));
-    assert_eq!(pages, 6, "36 options, 6 on a sheet");
+    assert_eq!(pages, 8, "9 parties on 2 sheets, then 36 boxes, 6 on a sheet");
+    assert!(text.contains(&grouped(4 * 96_214_000 + 6)), "the first party's total: {text}");
     for place in 0..options {
         for count in [96_214_000 + place, 12_345_000 + place] {
             assert!(text.contains(&grouped(count)), "{count}: {text}");
         }
     }
-    for words in
-        ["No. 9", "No. 9.3", "9. Partai 9", "9.3. Calon 3 (Partai 9)", "bagian 6 dari 6", "Halaman 6 dari 6"]
-    {
+    for words in [
+        "No. 9 (partai saja)",
+        "No. 9.3",
+        "9. Partai 9: 11,11%",
+        "9. Partai 9 (suara partai saja)",
+        "9.3. Calon 3 (Partai 9)",
+        "bagian 8 dari 8",
+        "Halaman 8 dari 8",
+    ] {
         assert!(text.contains(words), "{words}: {text}");
     }
     assert_eq!(text.matches("Tidak sah").count(), pages, "sums are on every sheet: {text}");

@@ -17,7 +17,7 @@ use tally::contest::Contest;
 use tally::region::Level;
 use tally::station::{CountKind, Station, Tally};
 
-use super::columns::{self, Columns};
+use super::columns::{self, Columns, Table};
 use super::sheet;
 use super::stations::{Village, Villages};
 use crate::export::csv_file;
@@ -50,13 +50,13 @@ pub(super) struct StationsWriter {
 }
 
 enum Body {
-    Csv(Columns),
+    Csv(Table),
     /// `head` is the JSON that precedes the station list. `first` is true until a station has been written.
     Json {
         head: String,
         first: bool,
     },
-    Xlsx(Columns, Box<Workbook>),
+    Xlsx(Table, Box<Workbook>),
 }
 
 impl From<ReadError> for ExportError {
@@ -74,7 +74,7 @@ impl StationsWriter {
         packed: bool,
     ) -> Result<Self, ExportError> {
         let body = match kind {
-            Kind::Csv(columns) => Body::Csv(columns),
+            Kind::Csv(columns) => Body::Csv(Table::new(columns, standing)),
             Kind::Json => {
                 let head = json!({
                     "contest": standing.contest().id.as_str(),
@@ -88,9 +88,11 @@ impl StationsWriter {
                 let mut workbook = Workbook::begin(3, &columns::widths(villages.contest()))?;
                 workbook.row(&[Value::Text(sheet::title(standing))], Style::Bold)?;
                 workbook.row(&[Value::Text(sheet::source_line(standing))], Style::Plain)?;
-                Body::Xlsx(Columns::People, Box::new(workbook))
+                Body::Xlsx(Table::new(Columns::People, standing), Box::new(workbook))
             }
-            Kind::Xlsx(columns) => Body::Xlsx(columns, Box::new(Workbook::begin(1, &[])?)),
+            Kind::Xlsx(columns) => {
+                Body::Xlsx(Table::new(columns, standing), Box::new(Workbook::begin(1, &[])?))
+            }
         };
         let packed = packed.then(|| GzEncoder::new(Vec::new(), Compression::new(packing::QUICK_EFFORT)));
         let rehearsal = standing.notices().has(NoticeKind::Rehearsal);
@@ -124,16 +126,13 @@ impl StationsWriter {
     fn begin(&mut self, out: &mut Vec<u8>) -> Result<(), ExportError> {
         let contest = self.villages.contest();
         let notices = self.notices.iter().map(|(heading, _)| heading.clone());
-        let headings =
-            |columns: Columns| columns.headings(contest).into_iter().chain(notices).collect::<Vec<_>>();
+        let headings = |table: &Table| table.headings(contest).into_iter().chain(notices).collect::<Vec<_>>();
         match &mut self.body {
-            Body::Csv(columns) => {
-                if *columns == Columns::People {
+            Body::Csv(table) => {
+                if table.columns == Columns::People {
                     out.extend_from_slice(csv_file::BYTE_ORDER_MARK);
                 }
-                let mut records = records(*columns, out);
-                records.write_record(headings(*columns).iter().map(csv_file::cell)).map_err(failed)?;
-                records.flush().map_err(failed)
+                write_csv(table.columns, [headings(table)], out)
             }
             Body::Json { head, .. } => {
                 // Leave the JSON object open; its closing brace follows the stations.
@@ -141,7 +140,7 @@ impl StationsWriter {
                 out.extend_from_slice(b",\"stations\":[");
                 Ok(())
             }
-            Body::Xlsx(columns, workbook) => workbook.row(&headings(*columns), Style::Bold),
+            Body::Xlsx(table, workbook) => workbook.row(&headings(table), Style::Bold),
         }
     }
 
@@ -149,20 +148,13 @@ impl StationsWriter {
         let contest = self.villages.contest();
         let rehearsal = self.rehearsal.then_some(CountKind::Rehearsal);
         let kind = |station: &Station| rehearsal.or_else(|| village.kinds.get(&station.code).copied());
-        let row = |columns: Columns, station: &Station, tally: Option<&Tally>| {
-            let mut row = columns.row(contest, &village.names, station, tally, kind(station));
-            row.extend(self.notices.iter().map(|(_, text)| text.clone()));
-            row
+        let row = |table: &mut Table, station: &Station, tally: Option<&Tally>| {
+            with_notices(table.row(contest, &village.names, station, tally, kind(station)), &self.notices)
         };
         let rows = village.stations.iter().map(|(station, tally)| (station, tally.as_ref()));
         match &mut self.body {
-            Body::Csv(columns) => {
-                let mut records = records(*columns, out);
-                for (station, tally) in rows {
-                    let row = row(*columns, station, tally);
-                    records.write_record(row.iter().map(csv_file::cell)).map_err(failed)?;
-                }
-                records.flush().map_err(failed)
+            Body::Csv(table) => {
+                write_csv(table.columns, rows.map(|(station, tally)| row(table, station, tally)), out)
             }
             Body::Json { first, .. } => {
                 for (station, tally) in rows {
@@ -176,9 +168,9 @@ impl StationsWriter {
                 }
                 Ok(())
             }
-            Body::Xlsx(columns, workbook) => {
+            Body::Xlsx(table, workbook) => {
                 for (station, tally) in rows {
-                    workbook.row(&row(*columns, station, tally), Style::Plain)?;
+                    workbook.row(&row(table, station, tally), Style::Plain)?;
                 }
                 out.extend(workbook.take());
                 Ok(())
@@ -187,11 +179,16 @@ impl StationsWriter {
     }
 
     fn end(&mut self, out: &mut Vec<u8>) -> Result<(), ExportError> {
-        // Move the body out of `self`. The `Body::Csv` that replaces it is only a placeholder and is never used.
-        match std::mem::replace(&mut self.body, Body::Csv(Columns::Programs)) {
-            Body::Csv(_) => {}
+        let last_rows =
+            |table: &Table| table.last_rows().into_iter().map(|row| with_notices(row, &self.notices));
+        // Move the body out of `self`. The `Body::Json` that replaces it is only a placeholder and is never used.
+        match std::mem::replace(&mut self.body, Body::Json { head: String::new(), first: false }) {
+            Body::Csv(table) => write_csv(table.columns, last_rows(&table), out)?,
             Body::Json { .. } => out.extend_from_slice(b"\n]}\n"),
-            Body::Xlsx(_, workbook) => out.extend(workbook.end()?),
+            Body::Xlsx(table, mut workbook) => {
+                last_rows(&table).try_for_each(|row| workbook.row(&row, Style::Bold))?;
+                out.extend(workbook.end()?);
+            }
         }
         Ok(())
     }
@@ -212,12 +209,25 @@ fn notice_columns(standing: &Standing, kind: Kind) -> Vec<(Value, Value)> {
     demo.into_iter().chain(heading.map(|heading| (heading.into(), sheet::notices(standing).into()))).collect()
 }
 
-/// A CSV writer that appends to `out`. Excel with Indonesian settings expects semicolons.
-fn records(columns: Columns, out: &mut Vec<u8>) -> csv::Writer<&mut Vec<u8>> {
-    WriterBuilder::new()
+fn with_notices(mut row: Vec<Value>, notices: &[(Value, Value)]) -> Vec<Value> {
+    row.extend(notices.iter().map(|(_, text)| text.clone()));
+    row
+}
+
+/// Appends CSV rows to `out`. Excel with Indonesian settings expects semicolons.
+fn write_csv(
+    columns: Columns,
+    rows: impl IntoIterator<Item = Vec<Value>>,
+    out: &mut Vec<u8>,
+) -> Result<(), ExportError> {
+    let mut records = WriterBuilder::new()
         .delimiter(if columns == Columns::People { b';' } else { b',' })
         .terminator(Terminator::CRLF)
-        .from_writer(out)
+        .from_writer(out);
+    for row in rows {
+        records.write_record(row.iter().map(csv_file::cell)).map_err(failed)?;
+    }
+    records.flush().map_err(failed)
 }
 
 fn entry(

@@ -92,7 +92,7 @@ async function showNetwork() {
 async function showRehearsal() {
   const { since, ended, kept } = await rehearsal().catch(() => ({}));
   const place = document.getElementById("latihan");
-  const over = `Latihan sudah selesai. Isian sekarang dihitung.${kept ? " Isian yang dibuat sesudah latihan menjadi draf: periksa, lalu kirim lagi." : ""}`;
+  const over = `Latihan sudah selesai. Isian sekarang dihitung.${kept ? " Isian yang mungkin dibuat sesudah latihan menjadi draf. Kirim lagi hanya kalau angkanya dari C.Hasil yang asli." : ""}`;
   const words = [await demo().catch(() => null), since ? "LATIHAN. Isian tidak dihitung dan akan dihapus." : ended && over].filter(Boolean).join(" ");
   if (place.textContent !== words) place.textContent = words;
   place.hidden = !words;

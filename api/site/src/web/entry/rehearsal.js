@@ -2,15 +2,33 @@
 // Invariant: input from a rehearsal is not sent after its end.
 
 import { changed } from "./bus.js";
+import { clockIsWrong } from "./clock.js";
 import { get } from "./server.js";
 import { signedOut } from "./session.js";
 import { read, transact, write } from "./store.js";
 
 const WORK = ["drafts", "queue", "receipts", "photos"];
 
-/** {since, index, ended, kept}: `since` is the log index at which a running rehearsal began. `kept`: see `forgetWork`. */
+const stored = async () => (await read("meta", "rehearsal")) ?? { index: 0 };
+
+/**
+ * {since, index, ended, kept}: `since` is the log index at which a running rehearsal began. `kept`: see `forgetWork`.
+ * The rehearsal ends when the poll day begins (`until`), also without a signal.
+ */
 export async function rehearsal() {
-  return (await read("meta", "rehearsal")) ?? { index: 0 };
+  let known = await stored();
+  if (known.since && !known.passed && !clockIsWrong() && Date.now() >= Date.parse(known.until)) {
+    const here = await origin();
+    known = await transact(["meta", "answers", ...WORK], async (stores) => {
+      const now = await stores.meta.get("rehearsal");
+      if (!now.since || now.passed) return now;
+      const passed = { ...now, passed: true, kept: await forgetWork(stores, here) };
+      await stores.meta.put(passed);
+      return passed;
+    });
+    changed();
+  }
+  return known.passed ? { ...known, since: undefined, ended: true } : known;
 }
 
 /** Names the history that a status belongs to: the epoch, then each identifier that the cluster has had, oldest first. */
@@ -33,8 +51,8 @@ export async function demo() {
   return (await read("meta", "demo"))?.notice;
 }
 
-/** Whether a receipt outlives a rehearsal of `here`. A restore can bring back a rehearsal that ended before the real count. */
-const outlives = (record, here) => record.origin && record.origin !== here && record.copy?.count_kind !== "rehearsal";
+/** Whether a receipt outlives a rehearsal of `here`. It may be of the last election, or a restore has brought back an old rehearsal. */
+const outlives = (record, here) => record.real || (record.origin && record.origin !== here && record.copy?.count_kind !== "rehearsal");
 
 /** Marks the receipts of a running rehearsal, and deletes those of a past one. The phone may not have noticed either. */
 async function sortReceipts(here, { rehearsal: since, rehearsal_ended_at: endedAt, index }) {
@@ -46,8 +64,9 @@ async function sortReceipts(here, { rehearsal: since, rehearsal_ended_at: endedA
         for (const id of record.photos?.ids ?? []) await photos.remove(id);
         await receipts.remove(record.id);
         removed = true;
-      } else if (since && record.receipt.index <= index && record.copy?.count_kind !== "rehearsal") {
-        await receipts.put({ ...record, copy: { count_kind: "rehearsal" } });
+      } else if (record.receipt.index <= index && record.copy?.count_kind !== "rehearsal") {
+        const mark = record.receipt.index >= since ? { copy: { count_kind: "rehearsal" } } : { real: true };
+        await receipts.put({ ...record, ...mark });
       }
     }
     return removed;
@@ -56,16 +75,21 @@ async function sortReceipts(here, { rehearsal: since, rehearsal_ended_at: endedA
 }
 
 /**
- * Deletes the work of a rehearsal. A form that was typed after `endedAt` may be real, although the phone called it practice.
- * It stays as a draft, for the officer to send again. Returns whether there is one.
+ * Deletes the work of a rehearsal. A form may be real, although the phone called it practice, unless a right clock dates it
+ * before `endedAt`. It stays as a draft, for the officer to send again. Returns whether there is one.
  */
 async function forgetWork(stores, here, endedAt) {
-  const isLater = (draft) => draft.kind === "report" && Date.parse(draft.observed_at) >= Date.parse(endedAt);
-  const kept = (await stores.drafts.all()).filter(isLater);
+  const isPractice = (draft) => !clockIsWrong() && Date.parse(draft.observed_at) < Date.parse(endedAt);
+  const kept = (await stores.drafts.all()).filter((draft) => draft.kind === "report" && !isPractice(draft));
   const real = (await stores.receipts.all()).filter((record) => outlives(record, here));
   const spared = new Set([...kept.flatMap((draft) => draft.photos), ...real.flatMap((record) => [record.id, ...(record.photos?.ids ?? [])])]);
   for (const name of WORK) for (const { id } of await stores[name].all()) if (!spared.has(id)) await stores[name].remove(id);
-  for (const { id, value } of await stores.answers.all()) if (value.history) await stores.answers.remove(id);
+  for (const answer of await stores.answers.all()) {
+    if (answer.value.history) await stores.answers.remove(answer.id);
+    if (!Array.isArray(answer.value.stations)) continue;
+    const stations = answer.value.stations.map((station) => ({ ...station, state: "absent", revision: 0 }));
+    await stores.answers.put({ ...answer, value: { ...answer.value, stations } });
+  }
   // The practice form that a draft may be based on is gone.
   for (const draft of kept) await stores.drafts.put({ ...draft, base: { revision: 0, form: null } });
   return kept.length > 0;
@@ -79,7 +103,7 @@ export async function askRehearsal(token) {
     return true;
   }
   if (answer?.status !== 200 || !answer.body?.index) return false;
-  const { rehearsal: since, index } = answer.body;
+  const { rehearsal: since, index, poll_begins_at: until } = answer.body;
   const here = originOf(answer.body);
   if (here !== (await origin())) {
     // Another history may have lower indexes.
@@ -95,13 +119,17 @@ export async function askRehearsal(token) {
     changed();
   }
   if (since || answer.body.rehearsal_ended_at) await sortReceipts(here, answer.body);
-  if (since === (await rehearsal()).since) return true;
+  // The server's word counts if the poll day has moved, or the phone's clock has passed it too early.
+  const isCurrent = (known) => known.since === since && (!since || (known.until === until && !(known.passed && clockIsWrong())));
+  if (isCurrent(await stored())) return true;
   await transact(["meta", "answers", ...WORK], async (stores) => {
     const known = await stores.meta.get("rehearsal");
     // Ignore the status of a lagging node.
-    if (known && (index < known.index || known.since === since)) return;
-    const kept = known?.since && (await forgetWork(stores, here, since ? undefined : answer.body.rehearsal_ended_at));
-    await stores.meta.put({ id: "rehearsal", since, index, ended: !since, kept });
+    if (known && (index < known.index || isCurrent(known))) return;
+    const hasEnded = known?.since && known.since !== since && !(known.passed && !since);
+    // A poll day may be mistyped, so its end dates no form as practice.
+    const kept = hasEnded ? await forgetWork(stores, here, known.until ? undefined : answer.body.rehearsal_ended_at) : known?.kept;
+    await stores.meta.put({ id: "rehearsal", since, until, index, ended: !since, kept });
   });
   changed();
   return true;

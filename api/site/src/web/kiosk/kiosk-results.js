@@ -47,11 +47,17 @@ function choices({ choices: all, contest, election }) {
   return all.length > 0 && h("div", { class: "chips", role: "group", "aria-label": "Pemilihan" }, all.map(one));
 }
 
+/** The parts of a party's total: its own box, then its candidates. */
+function parts({ own, candidates }) {
+  const part = ({ name, note, votes: count }) => h("div", {}, h("dt", {}, name, note && h("small", {}, note)), h("dd", {}, count));
+  return own && h("dl", { class: "parts" }, [own, ...candidates].map(part));
+}
+
 function votes({ rows, sums, rule = [] }) {
   const row = (one) => h("li", {},
     h("span", { class: "number" }, h("span", { class: "unseen" }, "Nomor urut "), one.number),
     h("span", { class: "who" }, one.shortName, one.shortName !== one.name && h("small", { class: "full" }, one.name), one.party && h("small", {}, one.party), one.note && h("small", {}, one.note)),
-    h("span", { class: "got" }, h("strong", {}, one.share.text), h("small", {}, `${one.votes} suara`)), bar(one.share.length, one));
+    h("span", { class: "got" }, h("strong", {}, one.share.text), h("small", {}, `${one.votes} suara`)), bar(one.share.length, one), parts(one));
   return [rows.length === 0 && h("p", {}, "Calon berbeda di tiap daerah pemilihan. Pilih wilayah untuk melihat suaranya."), h("ol", { class: "options" }, rows.map(row)), rule.length > 0 && h("p", { class: "note" }, rule.join(" ")),
     h("dl", { class: "sums" }, sums.map(([name, count, basis]) => h("div", {}, h("dt", {}, name), h("dd", {}, count, basis && h("small", { class: "basis" }, ` ${basis}`)))))];
 }

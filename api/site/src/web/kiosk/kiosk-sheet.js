@@ -1,8 +1,7 @@
 // Builds a sheet, the data that both screen and slip show of a region or station.
-// Invariant: rows are in ballot order. Shares are of the sum of votes, not of the valid votes,
-// which older feeds lack.
+// Invariant: every number, share and order is the server's. This file only formats them.
 
-import { grouped, level, moment, NOTHING, part, progress } from "./kiosk-text.js";
+import { grouped, level, moment, NOTHING, percent } from "./kiosk-text.js";
 
 const COUNT_KINDS = {
   revote: "Pemungutan Suara Ulang", delayed_vote: "Pemungutan Suara Susulan", continued_vote: "Pemungutan Suara Lanjutan",
@@ -23,45 +22,44 @@ export function commonRegion({ contests, next }) {
   return (!next && [10, 6, 4, 2].map((digits) => first.slice(0, digits)).find(holdsAll)) || "0";
 }
 
-/** Options in ballot order with their numbers: a party's own line, then its candidates, numbered from 1. */
-function ballot(options) {
-  const parties = new Map(options.filter(({ name, party }) => party === name).map(({ name, order }) => [name, order]));
-  const numbered = options.map((option) => {
-    const party = option.party === option.name ? undefined : parties.get(option.party);
-    return party === undefined ? { option, key: [option.order, 0], number: String(option.order) } : { option, key: [party, option.order], number: `${party}.${option.order}` };
-  });
-  return numbered.sort(({ key: [party, own] }, { key: [otherParty, other] }) => party - otherParty || own - other);
-}
-
 function disqualified(onForms, counted) {
   return counted < onForms ? `${counted === 0 ? "Dibatalkan" : "Sebagian dibatalkan"}; di formulir ${grouped(onForms)} suara` : null;
 }
 
-/** One row for each option of the ballot. `votes` differ from those on the forms where an option is disqualified. */
-export function rows(contest, onForms, votes = onForms) {
-  const whole = contest.options.reduce((sum, { id }) => sum + (votes[id] ?? 0), 0);
-  const labels = new Map(contest.labels.map((label) => [label.id, label]));
-  return ballot(contest.options).map(({ number, option: { id, name, party } }) => ({
-    number, name, shortName: labels.get(id).short_name, party: party === name ? null : party, votes: grouped(votes[id] ?? 0), share: part(votes[id] ?? 0, whole), note: disqualified(onForms[id], votes[id]),
-    color: labels.get(id).color,
-  }));
+/**
+ * One row for each contestant of a response. A party's row has its total, with its own box and its candidates as parts.
+ * `votes` differ from those on the forms where an option is disqualified. The cached `contest` may lack a new option.
+ */
+export function rows({ contestants = [] }, contest, onForms, votes = onForms) {
+  const options = new Map(contest.options.map((option) => [option.id, option]));
+  const colors = new Map(contest.labels.map(({ id, color }) => [id, color]));
+  return contestants.map(({ id, number, name, short_name: shortName, candidates, ...score }) => {
+    const party = options.get(id)?.party;
+    const candidate = (own) => ({
+      name: options.has(own) ? `${number}.${options.get(own).order} ${options.get(own).name}` : "Calon baru", votes: grouped(votes[own]), note: disqualified(onForms[own], votes[own]),
+    });
+    return {
+      number, name, shortName, party: party === name ? null : party, color: colors.get(id) ?? "gray",
+      votes: grouped(score.votes), share: percent(score.share_basis_points), note: disqualified(score.votes_on_forms, score.votes),
+      own: candidates && { name: "Suara partai saja", votes: grouped(votes[id]) }, candidates: candidates?.map(candidate),
+    };
+  });
 }
 
 const FIGURES = [["valid", "Suara sah"], ["invalid", "Suara tidak sah"], ["total", "Jumlah suara"], ["turnout", "Pengguna hak pilih"]];
 
 /** A region's figures, each with the forms that it rests on unless those are all counted forms. */
-function figures(totals, { reported, held }) {
+function figures(totals, { reported, counted: all }) {
   return FIGURES.map(([key, name]) => {
-    const forms = totals.forms?.[key] ?? reported - held;
+    const forms = totals.forms?.[key] ?? all;
     if (forms === 0 && reported > 0) return [name, NOTHING];
-    return forms < reported - held ? [name, grouped(totals[key]), `dari ${grouped(forms)} formulir`] : [name, grouped(totals[key])];
+    return forms < all ? [name, grouped(totals[key]), `dari ${grouped(forms)} formulir`] : [name, grouped(totals[key])];
   });
 }
 
 /** The stations whose forms are in the sums. */
-function counted({ stations, reported, held }) {
-  const forms = reported - held;
-  return { share: progress(forms, stations), text: `${grouped(forms)} dari ${grouped(stations)}`, whole: stations > 0 && forms === stations, held: held > 0 && `${grouped(held)} ditahan` };
+function counted({ stations, counted: forms, counted_basis_points: share, held }) {
+  return { share: percent(share), text: `${grouped(forms)} dari ${grouped(stations)}`, whole: stations > 0 && forms === stations, held: held > 0 && `${grouped(held)} ditahan` };
 }
 
 /** The texts of all notices but those that every sheet has in its title and its banner. */
@@ -89,7 +87,7 @@ export function regionSheet(body, contest, choices) {
   const { region, as_of: asOf, totals } = body;
   return {
     kind: "region", code: region.code, name: region.name, level: level(region.code), path: region.path.filter(({ code }) => code !== region.code),
-    contest: contest.id, election: contest.election, contestName: titled(contest, asOf), choices, rows: rows(contest, totals.votes, totals.counted_votes),
+    contest: contest.id, election: contest.election, contestName: titled(contest, asOf), choices, rows: rows(body, contest, totals.votes, totals.counted_votes),
     sums: figures(totals, body.progress), counted: counted(body.progress), marks: marks(body.progress), notices: notices(asOf), rule: body.rule?.sentences ?? [],
     at: moment(asOf.at, region.code), changed: asOf.index, version: `versi ${grouped(asOf.version)}`,
     children: body.children.map(child), address: `/${contest.id}/${region.code}`, pollMs: body.next_poll_ms || POLL_MS,
@@ -103,7 +101,7 @@ export function stationSheet(station, tally, contest, choices) {
     kind: "station", code: station.code, name: station.name, level: "TPS", path: station.path, registered: station.registered,
     contest: contest.id, election: contest.election, contestName: titled(contest, tally), choices, state: tally.state, flags: tally.flags,
     marks: tally.count_kind ? [{ kind: "flagged", text: COUNT_KINDS[tally.count_kind] ?? tally.count_kind }] : [],
-    rows: tally.form ? rows(contest, tally.form.votes, tally.counted_votes) : [], sums: tally.form ? FIGURES.slice(0, 3).map(([key, name]) => [name, grouped(tally.form[key])]) : [], notices: notices(tally),
+    rows: tally.form ? rows(tally, contest, tally.form.votes, tally.counted_votes) : [], sums: tally.form ? FIGURES.slice(0, 3).map(([key, name]) => [name, grouped(tally.form[key])]) : [], notices: notices(tally),
     at: moment(latest?.at, station.code), changed: latest?.index ?? 0, version: `revisi ${grouped(tally.revision)}`,
     address: `/tps/${station.code}/${contest.id}`, pollMs: POLL_MS,
   };

@@ -1,7 +1,6 @@
 // Words, numbers and times as the site writes them. Pure: the same in a browser and in a test.
 
 const MONTHS = ["Januari", "Februari", "Maret", "April", "Mei", "Juni", "Juli", "Agustus", "September", "Oktober", "November", "Desember"];
-const WHOLE = 10_000;
 /** After this long without leader contact, the data is marked as stale. */
 const LEADER_AGE_MS_MAX = 10_000;
 
@@ -13,36 +12,11 @@ export function grouped(count) {
   return count === null || count === undefined ? NOTHING : String(count).replace(/\B(?=(\d{3})+$)/g, ".");
 }
 
-/** Hundredths of a percent, rounded half up; null if the whole is 0. */
-function share(part, whole) {
-  return whole > 0 ? Math.floor((part * WHOLE * 2 + whole) / (whole * 2)) : null;
-}
-
-/** As progress: 100 % only when complete, and 0 % only when the part is 0. */
-function progressShare(part, whole) {
-  const rounded = share(part, whole);
-  if (rounded === null) return null;
-  return Math.max(part < whole ? Math.min(rounded, WHOLE - 1) : rounded, part > 0 ? 1 : 0);
-}
-
-function written(points) {
-  return points === null ? NOTHING : `${Math.floor(points / 100)},${String(points % 100).padStart(2, "0")}%`;
-}
-
-function length(points) {
-  return `${(Math.min(points ?? 0, WHOLE) / 100).toFixed(2)}%`;
-}
-
-/** A part of a whole: as text, and as the length of a bar. */
-export function part(count, whole) {
-  const points = share(count, whole);
-  return { text: written(points), length: length(points) };
-}
-
-/** The same for stations that have reported. */
-export function progress(count, whole) {
-  const points = progressShare(count, whole);
-  return { text: written(points), length: length(points) };
+/** The server's hundredths of a percent: as text, and as the length of a bar. An unknown share is a dash. */
+export function percent(basisPoints) {
+  const digits = String(basisPoints ?? 0).padStart(3, "0");
+  const [whole, decimals] = [digits.slice(0, -2), digits.slice(-2)];
+  return { text: Number.isInteger(basisPoints) ? `${whole},${decimals}%` : NOTHING, length: `${whole}.${decimals}%` };
 }
 
 /** The time zone of a region or station; the capital's for the nation and abroad. */

@@ -53,6 +53,22 @@ pub(in crate::cli) enum Verb {
     /// Take a disqualification back
     /// | Mencabut pembatalan
     Reinstate(disqualify::Arguments),
+    /// Leave a station out of this contest only
+    /// | Mengeluarkan sebuah TPS dari kontes ini saja
+    LeaveOut(OneStation),
+    /// Take a station that was left out into the contest
+    /// | Memasukkan lagi TPS yang dikeluarkan dari kontes
+    Include(OneStation),
+}
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct OneStation {
+    #[command(flatten)]
+    one: OneContest,
+    /// Code of the station
+    /// | Kode TPS
+    #[arg(value_name = "STATION")]
+    station: String,
 }
 
 #[derive(Debug, Args)]
@@ -73,6 +89,12 @@ pub(in crate::cli) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
         Verb::Disqualify(arguments) => return block_on(disqualify::run(arguments, true, output)),
         Verb::Reinstate(arguments) => return block_on(disqualify::run(arguments, false, output)),
         Verb::Restore(one) => (one, AmendmentEntry::RestoreContest { contest: one.contest.clone() }),
+        Verb::LeaveOut(OneStation { one, station }) => {
+            (one, AmendmentEntry::LeaveOutStation { contest: one.contest.clone(), station: station.clone() })
+        }
+        Verb::Include(OneStation { one, station }) => {
+            (one, AmendmentEntry::IncludeStation { contest: one.contest.clone(), station: station.clone() })
+        }
         Verb::Replace { one, file, .. } => {
             let spool = contests_file::read(file, encode_contest)?;
             let successor = spool.only()?.filter(|contest| contest.id.as_str() != one.contest);

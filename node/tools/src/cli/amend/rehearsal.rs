@@ -1,6 +1,7 @@
 //! `rakit rehearsal`.
 
 use api_contract::dto::amendments::AmendmentEntry;
+use api_contract::dto::status::Status;
 use clap::Subcommand;
 use node_client::operator::block_on;
 use node_client::output::{Output, progress};
@@ -16,11 +17,11 @@ const STEPS_AT_ONCE: usize = 2;
 
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum Verb {
-    /// Begin a rehearsal, in a cluster that has no form yet
-    /// | Memulai latihan, di klaster yang belum mempunyai formulir
+    /// Begin a rehearsal, before the poll day and the first form
+    /// | Memulai latihan, sebelum hari pemungutan suara dan formulir pertama
     Begin(AmendmentArguments),
-    /// End the rehearsal and remove its forms
-    /// | Mengakhiri latihan dan menghapus formulirnya
+    /// Remove the practice forms now; the poll day does that by itself
+    /// | Menghapus formulir latihan sekarang; hari pemungutan suara melakukannya sendiri
     End {
         /// Do not ask for confirmation
         /// | Tidak meminta konfirmasi
@@ -50,12 +51,8 @@ pub(in crate::cli) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
 async fn begin(why: &AmendmentArguments, output: &Output) -> Result<(), Failure> {
     let client = why.client()?;
     Amender::new(&client, &why.reason).send(vec![AmendmentEntry::BeginRehearsal]).await?;
-    output.answer(&json!({ "rehearsal": true }), || {
-        text!(
-            "latihan berjalan; akhiri dengan `rakit rehearsal end` sebelum formulir sungguhan masuk",
-            "the rehearsal runs; end it with `rakit rehearsal end` before real forms arrive"
-        )
-    });
+    let outlook = outlook(&client.status().await?.value);
+    output.answer(&json!({ "rehearsal": true }), || outlook);
     Ok(())
 }
 
@@ -72,11 +69,25 @@ async fn end(why: &AmendmentArguments, output: &Output) -> Result<(), Failure> {
         bar.inc(step.changed);
     }
     bar.finish_and_clear();
-    output.answer(&json!({ "rehearsal": false, "removed": removed }), || {
-        text!(
-            "tidak ada latihan lagi; formulir yang dihapus: {removed}",
-            "no rehearsal runs any more; forms removed: {removed}"
-        )
+    let status = client.status().await?.value;
+    let outlook = outlook(&status);
+    output.answer(&json!({ "rehearsal": status.rehearsal.is_some(), "removed": removed }), || {
+        text!("{outlook}; formulir yang dihapus: {removed}", "{outlook}; forms removed: {removed}")
     });
     Ok(())
+}
+
+/// Says whether forms are practice, and what ends that.
+fn outlook(status: &Status) -> String {
+    match (status.rehearsal, &status.poll_begins_at) {
+        (None, _) => text!("tidak ada latihan lagi", "no rehearsal runs any more"),
+        (Some(_), Some(at)) => text!(
+            "formulir adalah latihan sampai hari pemungutan suara mulai ({at})",
+            "forms are practice until the poll day begins ({at})"
+        ),
+        (Some(_), None) => text!(
+            "latihan berjalan; akhiri dengan `rakit rehearsal end` sebelum formulir sungguhan masuk",
+            "the rehearsal runs; end it with `rakit rehearsal end` before real forms arrive"
+        ),
+    }
 }

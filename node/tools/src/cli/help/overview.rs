@@ -27,7 +27,7 @@ const EXAMPLES: &[&str] = &[
     "demo --ballots 5 --dir /tmp/pemilu",
     "init --cluster-dir cluster --name pemilu --nodes 3 --host n1 --host n2 --host n3",
     "init --cluster-dir pemilu --domain hasil.example --host n1",
-    "setup --region 'Kota Padang Panjang' --candidates calon.csv --stations tps.csv --rehearsal",
+    "setup --region 'Kota Padang Panjang' --candidates calon.csv --stations tps.csv --poll-day 2029-06-27",
     "join --invitation invitation.json --config rakit.toml --host n4",
     "node invite --ca-dir cluster/ca --out invitation.json",
     "node promote 4",

@@ -54,6 +54,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     let (table, begun) = (&arguments.table, Instant::now());
     let (file, mut rejects) = table.open(&shape(), output)?;
     let list = accounts::read(&file, arguments.codes.is_some(), &mut rejects)?;
+    file.report_sums(output);
     if rejects.count() > 0 && !table.partial {
         return Report::blocked(&rejects).conclude(&file.name, rejects, Ok(()), output);
     }

@@ -10,7 +10,6 @@ use api_contract::routes::OfficerCall;
 use clap::Args;
 use node_client::client::Client;
 use node_client::output::Output;
-use node_client::table_file::TableFile;
 use node_import::contest_checks::as_stored;
 use node_import::earlier::{self, Totals};
 use node_import::register::first_unknown;
@@ -94,7 +93,7 @@ async fn stored(
 }
 
 pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    let file = TableFile::open(&arguments.source.file)?;
+    let file = arguments.source.table()?;
     for note in file.notes(&earlier::shape()) {
         output.note(&note);
     }
@@ -105,6 +104,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     let choices = ballot(&contest.options);
     let numbers = choices.iter().filter(|_| !arguments.off).filter_map(|choice| choice.number().parse().ok());
     let (mut totals, lines) = earlier::read(&file, &numbers.collect())?;
+    file.report_sums(output);
     if arguments.off {
         totals.values_mut().for_each(Vec::clear);
     } else {

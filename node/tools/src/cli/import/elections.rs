@@ -95,16 +95,21 @@ pub(super) async fn contests(arguments: &ContestsArguments, output: &Output) -> 
 pub(super) async fn candidates(arguments: &CandidatesArguments, output: &Output) -> Result<(), Failure> {
     let file = TableFile::open(&arguments.constituencies)?;
     let entries = constituencies::read(&file)?;
+    file.report_sums(output);
     if entries.is_empty() {
         warn_of_no_rows(&file, output);
     }
     let parties = match &arguments.parties {
-        Some(path) => constituencies::parties(&TableFile::open(path)?)?,
+        Some(path) => {
+            let file = TableFile::open(path)?;
+            constituencies::parties(&file).inspect(|_| file.report_sums(output))?
+        }
         None => Vec::new(),
     };
     let path = &arguments.contests.source.file;
-    let candidates_file = TableFile::open(path)?;
+    let candidates_file = arguments.contests.source.table()?;
     let lists = candidates::read(&candidates_file, &entries, &parties)?;
+    candidates_file.report_sums(output);
     let profiles = Profiles::of_candidates(&candidates_file, path, &entries)?;
     if let Some(warning) = profiles.warning() {
         output.warn(&warning);
@@ -204,8 +209,9 @@ async fn check_parties(client: &Client, stored: &[CatalogEntry], output: &Output
 }
 
 pub(super) async fn seats(arguments: &SeatsArguments, output: &Output) -> Result<(), Failure> {
-    let file = TableFile::open(&arguments.source.file)?;
+    let file = arguments.source.table()?;
     let entries = constituencies::read(&file)?;
+    file.report_sums(output);
     let client = arguments.source.client()?;
     let stored = catalog(&client).await?;
     let mut plans = BTreeMap::new();

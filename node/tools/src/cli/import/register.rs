@@ -7,9 +7,10 @@ use api_loading::register::{Register, regions_shape, stations_shape};
 use clap::Args;
 use node_client::output::{Output, progress};
 use node_import::mapping::Mapping;
+use node_import::places::Answers;
+use node_import::places::register::CodedPlaces;
 use node_import::register::{self, RowReader};
 use node_setup::failure::Failure;
-use node_setup::text;
 use serde_json::json;
 use table::Shape;
 use tokio::time::Instant;
@@ -35,34 +36,17 @@ pub(super) async fn stations(arguments: &Arguments, output: &Output) -> Result<(
     load(arguments, stations_shape(), Register::add_station, output).await
 }
 
-fn rename(shape: &mut Shape, mapping: &Mapping) -> Result<(), Failure> {
-    for (name, origins) in &mapping.columns {
-        let column =
-            shape.columns.iter_mut().find(|column| column.names.contains(name)).ok_or_else(|| {
-                Failure::usage(text!(
-                    "--columns: tabel ini tidak punya kolom {name:?}",
-                    "--columns: this table has no column {name:?}"
-                ))
-            })?;
-        column.mapped = origins.all().first().cloned();
-        column.required = true;
-    }
-    Ok(())
-}
-
-async fn load(
-    arguments: &Arguments,
-    mut shape: Shape,
-    add: RowReader,
-    output: &Output,
-) -> Result<(), Failure> {
+async fn load(arguments: &Arguments, shape: Shape, add: RowReader, output: &Output) -> Result<(), Failure> {
     let Arguments { table, columns } = arguments;
-    if let Some(path) = columns {
-        rename(&mut shape, &Mapping::read(path)?)?;
-    }
+    let mapping = columns.as_deref().map(Mapping::read).transpose()?.unwrap_or_default();
+    mapping.check_names(&[&shape])?;
+    let shape = mapping.rename(shape);
     let (client, begun) = (table.source.client()?, Instant::now());
     let (file, mut rejects) = table.open(&shape, output)?;
+    let coded = CodedPlaces::read(&file, &shape)?;
     let rows = register::read(&file, &shape, add, &mut rejects)?;
+    file.report_sums(output);
+    coded.check(&client, &file, &Answers::new(&mapping.villages), true).await?;
     let (regions, stations) = rows.size();
     if regions + stations == 0 && rejects.count() == 0 {
         warn_of_no_rows(&file, output);

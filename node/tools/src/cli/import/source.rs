@@ -19,6 +19,10 @@ pub(super) struct Source {
     /// | Berkas yang dimuat; boleh .gz, dan tabel boleh .xlsx atau .ods
     #[arg(value_name = "FILE")]
     pub(super) file: PathBuf,
+    /// Read only this sheet of the workbook; may be repeated. Default: all sheets with the table's header
+    /// | Hanya membaca lembar ini dari buku kerja; boleh diulang. Bawaan: semua lembar dengan judul kolom tabel itu
+    #[arg(long = "sheet", value_name = "NAME")]
+    sheets: Vec<String>,
     #[command(flatten)]
     pub(super) connection: Connection,
     /// Seconds without any answer before the import gives up
@@ -53,6 +57,11 @@ pub(super) fn warn_of_no_rows(file: &TableFile, output: &Output) {
 }
 
 impl Source {
+    /// Opens the file as a table.
+    pub(super) fn table(&self) -> Result<TableFile, Failure> {
+        TableFile::open(&self.file)?.with_sheets(&self.sheets)
+    }
+
     pub(super) fn patience(&self) -> Duration {
         Duration::from_secs(self.patience)
     }
@@ -63,10 +72,14 @@ impl Source {
 }
 
 impl TableSource {
+    pub(super) fn rejects(&self) -> Result<Rejects, Failure> {
+        Rejects::new(&self.source.file, self.rejects.as_deref(), self.source.dry_run)
+    }
+
     /// Opens the file and reports the sheets and columns that are ignored.
     pub(super) fn open(&self, shape: &Shape, output: &Output) -> Result<(TableFile, Rejects), Failure> {
-        let rejects = Rejects::new(&self.source.file, self.rejects.as_deref(), self.source.dry_run)?;
-        let file = TableFile::open(&self.source.file)?;
+        let rejects = self.rejects()?;
+        let file = self.source.table()?;
         for note in file.notes(shape) {
             output.note(&note);
         }

@@ -8,11 +8,11 @@ use clap::{Args, ValueEnum};
 use node_client::client::Client;
 use node_client::output::{Output, progress};
 use node_client::table_file::TableFile;
-use node_import::feed::{Feed, Layout, Numbering, Origin, Villages};
+use node_import::feed::{Feed, Layout, Numbering, Origin, with_place_columns};
 use node_import::mapping::Mapping;
 use node_import::plan::{Plan, RepeatedCount};
 use node_import::tallies::{Import, Survey, survey};
-use node_import::{abroad, contests, register};
+use node_import::{abroad, contests, places, register};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
@@ -105,17 +105,28 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     let client = table.source.connection.officer(plan.patience)?;
     let contest = contests::stored(&client, &plan.contest).await?;
     let mapping = arguments.columns.as_deref().map(Mapping::read).transpose()?.unwrap_or_default();
-    let mut layout = Layout::new(&contest, &mapping, arguments.vote_columns)?;
     let begun = Instant::now();
-    let (file, mut rejects) = table.open(&layout.shape, output)?;
+    let (mut rejects, file) = (table.rejects()?, table.source.table()?);
+    let mut layout = Layout::new(&contest, &with_place_columns(mapping, &file), arguments.vote_columns)?;
+    for note in layout.notes(&file) {
+        output.note(&note);
+    }
     // A JSON export names its origin before its columns, and that is the better reason to refuse it.
     check_origin(arguments, &client, &file.name, &Origin::of(&file, &plan.contest)).await?;
     if layout.needs_villages(&file) {
-        layout.learn(Villages::fetch(&client, &contest.regions).await?);
+        let report = layout.learn(&file, &places::register::fetch(&client, &contest.regions).await?)?;
+        for note in &report.notes {
+            output.note(&format!("{}: {note}", file.name));
+        }
+        if let Some(questions) = &report.questions {
+            output.warn(questions);
+        }
     }
     let mut feed = Feed::check(&file, &layout)?;
+    file.report_sums(output);
     check_origin(arguments, &client, &file.name, &feed.origin).await?;
     plan.rehearsal = feed.origin.rehearsal && !arguments.allow.contains(&Allowed::Rehearsal);
+    feed.check_names(&client).await?;
     feed.check_stations(&client, arguments.add_stations.is_some()).await?;
     for warning in &feed.warnings {
         output.warn(warning);

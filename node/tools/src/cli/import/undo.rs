@@ -67,10 +67,10 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     let result = undo.run(&mut summary, &bar).await;
     bar.finish_and_clear();
     if summary.forms > 0 {
-        // A later import writes nothing for a row that equals the stored form, so the cluster cannot know of that row.
+        // Without `--corrections`, an equal row only repeats the earlier request, so the cluster cannot know of it.
         output.warn(&text!(
-            "jika berkas yang benar sudah dimuat sebelum pembatalan, muat lagi sesudahnya: baris yang sama di kedua berkas ikut batal",
-            "if the right file was loaded before the undo, load it again afterwards: rows that are equal in both files are undone too"
+            "jika berkas yang benar sudah dimuat tanpa --corrections sebelum pembatalan, muat lagi sesudahnya: baris yang sama di kedua berkas ikut batal",
+            "if the right file was loaded without --corrections before the undo, load it again afterwards: rows that are equal in both files are undone too"
         ));
         let mut value = json!(summary);
         value["import"] = json!(import.to_string());
@@ -81,7 +81,12 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
         output.answer(&value, || words(&summary, dry_run));
     }
     result?;
-    match summary.left.iter().filter(|form| form.status != UndoStatus::Changed).count() {
+    match summary
+        .left
+        .iter()
+        .filter(|form| !matches!(form.status, UndoStatus::Changed | UndoStatus::Confirmed))
+        .count()
+    {
         0 => Ok(()),
         count => Err(Failure::failed(text!(
             "formulir yang belum dapat dibatalkan: {count}. Atasi penyebabnya, lalu jalankan lagi perintah ini",
@@ -111,6 +116,9 @@ fn cause(form: &ImportedForm) -> String {
             "berubah sesudah impor ({event} oleh {role}, indeks {index})",
             "changed since the import ({event} by {role}, index {index})"
         ),
+        UndoStatus::Confirmed => {
+            text!("impor yang lebih baru membawa angka yang sama", "a later import brought the same numbers")
+        }
         UndoStatus::Withdrawn => text!(
             "TPS ditarik; pulihkan dengan `rakit stations restore`",
             "the station is withdrawn; restore it with `rakit stations restore`"

@@ -9,19 +9,20 @@ use alloc::vec::Vec;
 use crate::amendment::{Obstacle, Subject, ValueChange};
 use crate::contest::{Contest, ContestOption, ContestStatus, same_name};
 use crate::contest_changes::{contest_changes, options_by_id};
-use crate::decide::define_contest;
 use crate::decide::draft::Draft;
-use crate::decide::error::{CommandResult, Stop};
+use crate::decide::error::{CommandResult, Contradiction, Stop};
+use crate::decide::{closing, define_contest};
 use crate::disqualification::{DISQUALIFIED_MAX, Disqualification};
 use crate::ids::ContestId;
 use crate::options::Options;
 use crate::outcome::{DefinitionProblem, Refusal};
+use crate::phases::PHASES_LEVEL;
 use crate::region::RegionCode;
 use crate::row::{Row, RowKey};
 
 use super::edit::{CHANGED, Edit, UNCHANGED, status_changes};
 
-fn stored(edit: Edit<'_>, id: ContestId) -> Result<&Contest, Stop> {
+pub(super) fn stored(edit: Edit<'_>, id: ContestId) -> Result<&Contest, Stop> {
     let contest = edit.case.rows.contest(id)?.ok_or(Refusal::ContestUnknown)?;
     edit.caller.master_data(|scope| contest.regions.iter().all(|region| scope.covers_region(*region)))?;
     Ok(contest)
@@ -33,6 +34,12 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
     let changes = contest_changes(before, contest);
     if changes.is_empty() {
         return Ok(UNCHANGED);
+    }
+    closing::check_open(edit.case, before)?;
+    let is_postponed = contest.poll_day != before.poll_day
+        && contest.poll_begins_at().is_some_and(|begin| edit.case.now < begin);
+    if edit.case.ledger.level >= PHASES_LEVEL && is_postponed && has_real_forms(edit, before)? {
+        return Err(Obstacle::NewVote.into());
     }
     let same_options = options_by_id(before).keys().eq(options_by_id(contest).keys());
     if !same_options && edit.case.rows.aggregate(contest.id, RegionCode::NATION)?.is_some() {
@@ -62,6 +69,12 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
     draft.put(RowKey::Contest(contest.id), Row::Contest(after.into()));
     edit.record(draft, Subject::Contest(contest.id), changes);
     Ok(CHANGED)
+}
+
+/// Whether the contest has a form that no rehearsal will remove.
+fn has_real_forms(edit: Edit<'_>, contest: &Contest) -> Result<bool, Stop> {
+    let Some(sums) = edit.case.rows.aggregate(contest.id, RegionCode::NATION)? else { return Ok(false) };
+    Ok(edit.case.ledger.master_data.rehearsal.is_none_or(|rehearsal| sums.index <= rehearsal.index))
 }
 
 /// Orders the options of `after` so that each existing option keeps its position. This matters even before the first
@@ -99,7 +112,7 @@ pub(super) fn retire(
         define_contest::decide(edit.case, edit.caller, draft, successor)?;
         keep_disqualified(edit, draft, before, successor);
     }
-    set_status(edit, draft, before, true, successor_id);
+    set_status(edit, draft, before, true, successor_id)?;
     Ok(CHANGED)
 }
 
@@ -135,7 +148,13 @@ pub(super) fn restore(edit: Edit<'_>, draft: &mut Draft, id: ContestId) -> Comma
     if !before.status.retired {
         return Ok(UNCHANGED);
     }
-    set_status(edit, draft, before, false, None);
+    let is_rehearsing = edit.case.ledger.master_data.rehearsal.is_some();
+    let joins_rehearsal =
+        edit.case.ledger.level >= PHASES_LEVEL && is_rehearsing && has_real_forms(edit, before)?;
+    if before.status.is_final || joins_rehearsal {
+        return Err(Obstacle::ClosedForGood.into());
+    }
+    set_status(edit, draft, before, false, None)?;
     Ok(CHANGED)
 }
 
@@ -145,13 +164,20 @@ fn set_status(
     before: &Contest,
     retired: bool,
     successor: Option<ContestId>,
-) {
-    let status = ContestStatus { index: edit.case.place.index, retired, successor, ..before.status.clone() };
+) -> Result<(), Stop> {
+    let mut status =
+        ContestStatus { index: edit.case.place.index, retired, successor, ..before.status.clone() };
+    if edit.case.ledger.level >= PHASES_LEVEL && !before.status.retired {
+        let closings = &mut draft.ledger.master_data.phases.closings;
+        *closings = closings.checked_add(1).ok_or(Contradiction::Overflow)?;
+        status.closing = *closings;
+    }
     let words = |status: &ContestStatus| {
         (if status.retired { "retired" } else { "active" }, status.successor.map(|id| id.to_string()))
     };
     edit.record(draft, Subject::Contest(before.id), status_changes(words(&before.status), words(&status)));
     draft.put(RowKey::Contest(before.id), Row::Contest(Contest { status, ..before.clone() }.into()));
+    Ok(())
 }
 
 pub(super) fn set_disqualified(

@@ -3,10 +3,12 @@
 //! Invariant: one decision writes the change, its history entry, its audit record and its effect on forms.
 
 mod contests;
+mod coverage;
 pub(super) mod edit;
 pub(super) mod forms;
 mod regions;
 mod rehearsal;
+mod removed;
 mod stations;
 
 use crate::amendment::Amendment;
@@ -19,7 +21,9 @@ use edit::Edit;
 pub(super) use regions::open_region;
 
 pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, amendment: &Amendment) -> CommandResult {
-    edit.caller.master_data(|_| true)?;
+    if *amendment != Amendment::EndRehearsal || !rehearsal::is_due(edit) {
+        edit.caller.master_data(|_| true)?;
+    }
     check_reason_text(edit.reason.unwrap_or_default())?;
     match amendment {
         Amendment::CorrectContest(contest) => contests::correct(edit, draft, contest),
@@ -29,6 +33,10 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, amendment: &Amendment) -
         Amendment::RestoreContest(contest) => contests::restore(edit, draft, *contest),
         Amendment::SetDisqualified { contest, option, disqualified } => {
             contests::set_disqualified(edit, draft, *contest, option, *disqualified)
+        }
+        Amendment::SetCoverage { contest, coverage } => coverage::set(edit, draft, *contest, *coverage),
+        Amendment::SetLeftOut { contest, station, left_out } => {
+            coverage::set_left_out(edit, draft, *contest, *station, *left_out)
         }
         Amendment::WithdrawStation { station, merged_into } => {
             stations::withdraw(edit, draft, *station, *merged_into)

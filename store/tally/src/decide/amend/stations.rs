@@ -3,8 +3,12 @@
 //! Invariant: a form counts under at most one station code. So the old code of a moved station cannot be restored.
 
 use alloc::string::ToString as _;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
 
 use crate::amendment::{Obstacle, Subject, ValueChange, Withdrawal};
+use crate::contest::Contest;
+use crate::decide::closing;
 use crate::decide::draft::Draft;
 use crate::decide::error::{CommandResult, Stop};
 use crate::decide::region_counts::RegionCounts;
@@ -14,8 +18,8 @@ use crate::row::{Row, RowKey};
 use crate::station::{Station, StationKind};
 
 use super::edit::{CHANGED, Edit, UNCHANGED, status_changes};
-use super::forms;
 use super::regions::open_region;
+use super::{coverage, forms};
 
 fn stored(edit: Edit<'_>, code: StationCode) -> Result<&Station, Stop> {
     let station = edit.case.rows.station(code)?.ok_or(Refusal::StationUnknown)?;
@@ -30,6 +34,21 @@ fn check_not_withdrawn(station: &Station) -> Result<(), Obstacle> {
 fn check_village_open(edit: Edit<'_>, code: StationCode) -> Result<(), Stop> {
     let village = code.village();
     if open_region(edit.case, village)? { Ok(()) } else { Err(Obstacle::RegionMissing(village).into()) }
+}
+
+/// The contests whose forms follow a change of the station. A closed contest keeps its form as it is, and so can never open
+/// again.
+fn open_contests(edit: Edit<'_>, draft: &mut Draft, code: StationCode) -> Result<Vec<Arc<Contest>>, Stop> {
+    let rows = edit.case.rows;
+    let (closed, open): (Vec<_>, Vec<_>) =
+        rows.contests_at(code).into_iter().partition(|contest| closing::is_frozen(edit.case, contest));
+    for mut contest in closed.into_iter().filter(|contest| !contest.status.is_final) {
+        if rows.tally(contest.id, code)?.or(rows.set_aside(contest.id, code)?).is_some() {
+            Arc::make_mut(&mut contest).status.is_final = true;
+            draft.put(RowKey::Contest(contest.id), Row::Contest(contest));
+        }
+    }
+    Ok(open)
 }
 
 /// Sets a station's withdrawal status, updates the counts of the regions above it, and records the amendment.
@@ -74,7 +93,7 @@ pub(super) fn withdraw(
             .filter(|other| other.code != code && other.withdrawal.is_none())
             .ok_or(Obstacle::TargetUnfit)?;
     }
-    for contest in &edit.case.rows.contests_at(code) {
+    for contest in &open_contests(edit, draft, code)? {
         forms::set_aside(edit, draft, contest, code)?;
     }
     set_status(edit, draft, before, Some(withdrawal))?;
@@ -88,7 +107,7 @@ pub(super) fn restore(edit: Edit<'_>, draft: &mut Draft, code: StationCode) -> C
         Some(moved @ Withdrawal::MovedTo(_)) => return Err(Obstacle::Withdrawn(moved).into()),
         Some(Withdrawal::NotHeld | Withdrawal::MergedInto(_)) => check_village_open(edit, code)?,
     }
-    for contest in &edit.case.rows.contests_at(code) {
+    for contest in &open_contests(edit, draft, code)? {
         forms::restore(edit, draft, contest, before)?;
     }
     set_status(edit, draft, before, None)?;
@@ -118,8 +137,13 @@ pub(super) fn relocate(
     let kind = kinds.into_iter().find(|kind| kind.fits(to)).filter(|_| code.abroad() == to.abroad());
     let kind = kind.ok_or(Obstacle::TargetUnfit)?;
     let after = Station { code: to, kind, index: edit.case.place.index, ..before.clone() };
-    for contest in &edit.case.rows.contests_at(code) {
-        forms::relocate(edit, draft, contest, code, &after)?;
+    for contest in &open_contests(edit, draft, code)? {
+        if contest.leaves_out(code) == contest.leaves_out(to) {
+            forms::relocate(edit, draft, contest, code, &after)?;
+        } else {
+            let marked = coverage::mark(edit, draft, contest, to, contest.leaves_out(code))?;
+            forms::relocate(edit, draft, &marked, code, &after)?;
+        }
     }
     set_status(edit, draft, before, Some(Withdrawal::MovedTo(to)))?;
     let mut counts = RegionCounts::default();

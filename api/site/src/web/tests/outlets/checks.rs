@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 use tally::contest::Contest;
 use tally::region::RegionCode;
 
-use super::Case;
 use super::model::{Expected, FIGURES, percent};
+use super::{Case, votes};
 use crate::export::region::tests::export;
 use crate::export::region::{Format, Order};
 use crate::export::tests::pdf_text;
@@ -24,10 +24,11 @@ use crate::web::tests::text;
 use crate::web::{Conditions, Target, picture, render, trend};
 
 /// Words that only one kind of notice has, in both its full and its brief text.
-const NOTICES: [(&str, &str); 6] = [
+const NOTICES: [(&str, &str); 7] = [
     ("unofficial", "bukan hasil resmi"),
     ("demo", "Angka rekaan"),
     ("rehearsal", "LATIHAN"),
+    ("partial", "Hanya sebagian "),
     ("closed", "sudah ditutup"),
     ("disqualified", " dibatalkan"),
     ("dissolved", "sudah dialihkan"),
@@ -109,7 +110,11 @@ impl Case {
     }
 
     fn html(&self, prefix: &str) -> Option<String> {
-        let target = Target::parse(&format!("{prefix}/{}/{}", self.id, self.code)).unwrap();
+        self.html_at(&format!("{prefix}/{}/{}", self.id, self.code))
+    }
+
+    pub(super) fn html_at(&self, path: &str) -> Option<String> {
+        let target = Target::parse(path).unwrap();
         let page = render(&*self.view, target, Conditions::quiet(0)).unwrap()?;
         Some(String::from_utf8(page.body.to_vec()).unwrap())
     }
@@ -121,7 +126,7 @@ impl Case {
 
 /// The text between `from` and the next `to`.
 #[track_caller]
-fn part<'t>(text: &'t str, from: &str, to: &str) -> &'t str {
+pub(super) fn part<'t>(text: &'t str, from: &str, to: &str) -> &'t str {
     let (_, rest) = text.split_once(from).unwrap_or_else(|| panic!("{from:?} is not in {text}"));
     rest.split_once(to).map_or(rest, |(part, _)| part)
 }
@@ -136,7 +141,7 @@ fn banners(html: &str) -> String {
 
 impl Expected {
     #[track_caller]
-    fn assert_has(&self, text: &str, words: &str) {
+    pub(super) fn assert_has(&self, text: &str, words: &str) {
         assert!(format!(" {text} ").contains(&format!(" {words}")), "{words:?} is not in {text:?}\n{self:?}");
     }
 
@@ -172,7 +177,9 @@ impl Expected {
         let names: Vec<&str> = leaders.iter().map(|(_, one)| one.name.as_str()).collect();
         let share = percent(first.votes, self.votes()).unwrap();
         self.assert_has(text, &format!("{} {verb} {share}", names.join(" dan ")));
-        self.assert_has(text, &format!("setelah {}.", self.with_held(&self.progress())));
+        let part = if self.has("partial") { ", hanya di sebagian wilayah pemilihan" } else { "" };
+        self.assert_has(text, &format!("setelah {}{part}.", self.with_held(&self.progress())));
+        assert!(part.is_empty() || !text.contains("Menang") && !text.contains("terpilih"), "{text}");
     }
 
     #[track_caller]
@@ -244,6 +251,8 @@ fn page(case: &Case) {
     let (html, expected) = (case.html("").unwrap(), &case.expected);
     expected.assert_headline(&text(&html));
     expected.assert_notices(&banners(&html));
+    votes::page(&html, expected);
+    votes::stations(case);
     let progress = text(part(&html, "aria-label=\"Progres\"", "</section>"));
     expected.assert_has(&progress, &format!("{} {} TPS masuk", expected.progress(), expected.fraction()));
     assert_eq!(progress.contains(&format!(" {} ditahan", expected.held)), expected.held > 0, "{progress}");
@@ -338,6 +347,7 @@ fn assert_results(page: &Value, expected: &Expected) {
 
 fn pdf(case: &Case) {
     let (expected, (_, text)) = (&case.expected, pdf_text(&case.file(Format::Pdf)));
+    votes::pdf(&text, expected);
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ") + " ";
     expected.assert_statement(&text);
     expected.assert_has(part(&text, "Dari ", "Halaman"), &expected.pdf_cells(expected.held > 0));
@@ -385,16 +395,19 @@ fn cdf(case: &Case) {
     }
 }
 
+/// The XML of a workbook's sheet.
 fn worksheet(bytes: Vec<u8>) -> String {
     let (mut archive, mut xml) = (zip::ZipArchive::new(std::io::Cursor::new(bytes)).unwrap(), String::new());
     archive.by_name("xl/worksheets/sheet1.xml").unwrap().read_to_string(&mut xml).unwrap();
-    text(&xml)
+    xml
 }
 
 fn station_lists(case: &Case) {
     let expected = &case.expected;
     assert_head(&serde_json::from_slice(&case.file(Format::Json)).unwrap(), expected);
     let workbook = worksheet(case.file(Format::PeopleXlsx));
+    votes::workbook(&workbook, expected);
+    let workbook = text(&workbook);
     expected.assert_progress(&workbook);
     expected.assert_notices(&workbook);
     let [programs, people] =
@@ -405,8 +418,10 @@ fn station_lists(case: &Case) {
         [count("\n") - 1, count(",held,"), count(",absent,")],
         [expected.stations, expected.held, missing]
     );
+    votes::csv(&people, expected);
     people.lines().skip(1).for_each(|row| expected.assert_notices(row));
-    for file in [programs, worksheet(case.file(Format::Xlsx))].iter().filter(|_| expected.stations > 0) {
+    for file in [programs, text(&worksheet(case.file(Format::Xlsx)))].iter().filter(|_| expected.stations > 0)
+    {
         if ["closed", "disqualified", "dissolved"].iter().any(|kind| expected.has(kind)) {
             expected.assert_notices(file);
         }
@@ -418,7 +433,15 @@ fn station_lists(case: &Case) {
 }
 
 fn sirekap(case: &Case, file: SirekapFile) {
-    let (expected, file) = (&case.expected, file.read(&*case.view).unwrap().unwrap());
+    let is_of_heads = matches!(file, SirekapFile::HeadResults(..));
+    let (expected, mut file) = (&case.expected, file.read(&*case.view).unwrap().unwrap());
+    // Unlike the election's pages, this file shows the votes of its contests: for the nation, once there is a form.
+    if is_of_heads {
+        let is_shown = case.code != RegionCode::NATION || expected.counted() + expected.held > 0;
+        let notices = file.get_mut("notices").and_then(Value::as_array_mut);
+        let partial = notices.map_or(0, |all| all.extract_if(.., |one| one["kind"] == "partial").count());
+        assert_eq!(partial, usize::from(is_shown && expected.has_partial_contest), "{file}");
+    }
     assert_eq!(file["progres"], json!({"total": expected.stations, "progres": expected.counted()}));
     for (code, child) in &expected.children {
         let Some(percent) = file["table"][code].get("persen") else { continue };

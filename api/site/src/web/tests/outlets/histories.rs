@@ -69,9 +69,11 @@ fn contests() -> [Contest; 4] {
 /// A form that lacks the parts that the bits of `parts` choose. A quarter of the forms are whole, and some have a voter
 /// list of 0.
 fn form(contest: &Contest, votes: [u32; 3], parts: u8) -> Form {
-    let share = u32::try_from(contest.options.len() / 3).unwrap();
-    let votes: Vec<u32> =
-        votes.into_iter().flat_map(|votes| (0..share).map(move |_| votes / share)).collect();
+    // The boxes of a party differ, so that none can pass for another or for the total.
+    let boxes = |votes: u32| {
+        if contest.options.len() > 3 { vec![votes / 6, votes / 2, votes / 3] } else { vec![votes] }
+    };
+    let votes: Vec<u32> = votes.into_iter().flat_map(boxes).collect();
     let valid: u32 = votes.iter().sum();
     let people = |total: u32| People { male: total / 2, female: total - total / 2, total };
     let (total, none) = (valid + 5, people(0));
@@ -119,6 +121,13 @@ fn commands(model: &Model, (kind, place, ballot, votes, parts): Step) -> Vec<Com
         30 | 31 => FormStep::Release { revision, reason }.on(contest.id, code),
         32..35 => amend(Amendment::SetDisqualified { contest: contest.id, option, disqualified: kind < 34 }),
         35 => amend(Amendment::WithdrawStation { station: code, merged_into: None }),
+        36 if parts < 96 => {
+            amend(Amendment::SetLeftOut { contest: contest.id, station: code, left_out: true })
+        }
+        38 if parts < 96 => {
+            let coverage = Some(tally::contest::PartialCoverage { villages: 2, villages_all: 9 });
+            amend(Amendment::SetCoverage { contest: contest.id, coverage })
+        }
         36 => amend(Amendment::RestoreStation(code)),
         37 if parts < 128 => amend(Amendment::RetireContest { contest: contest.id, successor: None }),
         37 | 38 => amend(Amendment::RestoreContest(contest.id)),

@@ -1,10 +1,12 @@
-//! Property: after any history, every outlet agrees with an independent model on progress, leader, figures and notices.
+//! Property: after any history, every outlet agrees with an independent model on votes, progress, figures and notices.
 //!
-//! `checks` has one case for each [`Outlet`], so a new outlet does not compile until it has joined this test.
+//! `checks` has one case for each [`Outlet`], so a new outlet does not compile until it has joined this test. `votes`
+//! reads each party's total and boxes from the rendered pages and files.
 
 mod checks;
 mod histories;
 mod model;
+mod votes;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -81,33 +83,41 @@ fn every_outlet_agrees_with_the_model() {
         }
     });
     let seen = Vec::from_iter(seen.into_inner());
-    let all = "closed, demo, disqualified, dissolved, held beside counted, leader, partial figure, rehearsal, \
+    let all = "closed, demo, disqualified, dissolved, held beside counted, leader, partial, partial figure, party list, \
+        party list beside held, party list of a station, party list with void votes, rehearsal, \
         turnout by votes, unknown figure, unofficial, voter list of 0";
     assert_eq!(seen.join(", "), all, "the histories must reach every situation");
 }
 
-/// Prints the kiosk's sheet for each pair of results and contest on standard input.
+/// Prints the kiosk's sheet for each pair of response and contest on standard input.
 const KIOSK: &str = r#"
 import { readFileSync } from "node:fs";
-import { regionSheet } from "./src/web/kiosk/kiosk-sheet.js";
-console.log(JSON.stringify(JSON.parse(readFileSync(0)).map(([body, contest]) => regionSheet(body, contest, []))));
+import { regionSheet, stationSheet } from "./src/web/kiosk/kiosk-sheet.js";
+const sheet = ([body, contest]) => body.station ? stationSheet({ code: body.station }, body, contest, []) : regionSheet(body, contest, []);
+console.log(JSON.stringify(JSON.parse(readFileSync(0)).map(sheet)));
 "#;
 
 #[test]
 #[ignore = "needs node"]
 fn kiosk_agrees_with_the_model() {
     let cases = RefCell::new((Vec::new(), Vec::new()));
-    for_each_case(|Case { view, id, code, expected }| {
+    for_each_case(|Case { view, id, code, mut expected }| {
         let contest = elections::find(&*view, &id).unwrap().unwrap();
         let body = results::read(&*view, Outlet::Results, &contest, code).unwrap();
         let options = contest.options.iter();
         let options = options
             .map(|one| json!({"id": one.id, "name": one.name, "order": one.order, "party": one.party}));
         let labels = api_reads::profiles::labels(&*view, &contest).unwrap();
-        let contest = json!({
+        let ballot = json!({
             "id": id.as_str(), "name": contest.name, "options": options.collect::<Value>(), "labels": labels,
         });
-        cases.borrow_mut().extend([(json!([body, contest]), expected)]);
+        for (station, own) in std::mem::take(&mut expected.station_votes) {
+            let station =
+                api_reads::closed::ContestView::of(&*view, &contest).station(station).unwrap().unwrap();
+            let body = api_reads::stations::read_tally(&*view, &contest, &station).unwrap();
+            cases.borrow_mut().extend([(json!([body, ballot]), own)]);
+        }
+        cases.borrow_mut().extend([(json!([body, ballot]), expected)]);
     });
     let (inputs, expected): (Vec<Value>, Vec<Expected>) = cases.into_inner();
     let mut node = Command::new("node");
@@ -117,6 +127,9 @@ fn kiosk_agrees_with_the_model() {
     let sheets: Vec<Value> = serde_json::from_slice(&node.wait_with_output().unwrap().stdout).unwrap();
     assert_eq!(sheets.len(), expected.len());
     for (sheet, expected) in sheets.iter().zip(&expected) {
-        checks::kiosk(sheet, expected);
+        votes::kiosk(sheet, expected);
+        if sheet["kind"] == "region" {
+            checks::kiosk(sheet, expected);
+        }
     }
 }

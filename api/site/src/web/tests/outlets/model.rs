@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 
 use api_contract::dto::text::grouped;
-use tally::contest::Contest;
+use tally::contest::{Contest, ContestOption};
 use tally::form::Form;
 use tally::ids::ContestId;
 use tally::model::Rows;
-use tally::region::RegionCode;
+use tally::region::{Level, RegionCode, StationCode};
 use tally::row::{Row, RowKey};
 use tally::station::TallyState;
 
@@ -28,6 +28,21 @@ pub(super) struct Contestant {
     pub(super) name: String,
     pub(super) on_forms: u64,
     pub(super) votes: u64,
+    /// A party's own box at 0, and its candidates by their numbers. Empty unless the ballot lists candidates.
+    pub(super) boxes: BTreeMap<u32, Votes>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Votes {
+    pub(super) on_forms: u64,
+    /// The votes that count after disqualifications.
+    pub(super) counted: u64,
+}
+
+impl Contestant {
+    pub(super) const fn total(&self) -> Votes {
+        Votes { on_forms: self.on_forms, counted: self.votes }
+    }
 }
 
 #[derive(Debug, Default)]
@@ -40,8 +55,12 @@ pub(super) struct Expected {
     pub(super) contestants: BTreeMap<u32, Contestant>,
     /// The kinds of notice.
     pub(super) notices: Vec<&'static str>,
+    /// Whether one of an election's contests is a partial count.
+    pub(super) has_partial_contest: bool,
     /// The child regions, by code. Empty for a village.
     pub(super) children: Vec<(String, Self)>,
+    /// The votes of each form of a village, held or not. Empty for a whole election.
+    pub(super) station_votes: Vec<(StationCode, Self)>,
 }
 
 fn lies_in(code: &impl ToString, region: RegionCode) -> bool {
@@ -65,9 +84,48 @@ fn contests(rows: &Rows, id: ContestId, region: RegionCode) -> Vec<&Contest> {
         .collect()
 }
 
+/// The rows with the register that a closed contest had at its closing, and without a later rehearsal.
+fn as_counted(rows: &Rows, id: ContestId) -> Rows {
+    let mut then = rows.clone();
+    let Some(Row::Contest(contest)) = rows.get(&RowKey::Contest(id)) else { return then };
+    if !contest.status.retired {
+        return then;
+    }
+    // The earliest closing comes last, and wins.
+    for (key, row) in rows.iter().rev() {
+        let (key, past) = match (key, row) {
+            (&RowKey::PastRegion(code, at), Row::PastRegion(past)) if at >= contest.status.closing => {
+                (RowKey::Region(code), past.clone().map(Row::Region))
+            }
+            (&RowKey::PastStation(code, at), Row::PastStation(past)) if at >= contest.status.closing => {
+                (RowKey::Station(code), past.clone().map(Row::Station))
+            }
+            _ => continue,
+        };
+        then.remove(&key);
+        then.extend(past.map(|past| (key, past)));
+    }
+    if let Some(Row::Ledger(ledger)) = then.get_mut(&RowKey::Ledger) {
+        ledger.master_data.rehearsal.take_if(|rehearsal| {
+            !rows.iter().any(|row| matches!(row, (RowKey::Event(of, ..), Row::Event(event)) if *of == id && event.index > rehearsal.index))
+        });
+    }
+    then
+}
+
+/// Whether the contest says that it is partial, or is a president's with stations in only one of the two provinces.
+fn is_partial(rows: &Rows, contest: &Contest) -> bool {
+    let has_station = |province: &&str| {
+        rows.values().any(|row| matches!(row, Row::Station(one) if one.withdrawal.is_none() && one.code.to_string().starts_with(province)))
+    };
+    contest.status.coverage.is_some()
+        || (contest.kind == "ppwp" && ["11", "12"].into_iter().filter(has_station).count() == 1)
+}
+
 impl Expected {
     /// `None` if the contest has no result in the region.
     pub(super) fn of(rows: &Rows, id: ContestId, region: RegionCode) -> Option<Self> {
+        let rows = &as_counted(rows, id);
         let mut expected = Self::without_children(rows, id, region)?;
         for key in rows.keys() {
             if let RowKey::Region(code) = key
@@ -77,7 +135,25 @@ impl Expected {
                 expected.children.extend(child.map(|child| (code.to_string(), child)));
             }
         }
+        if region.level() == Level::Village
+            && let Some(Row::Contest(contest)) = rows.get(&RowKey::Contest(id))
+        {
+            expected.station_votes = Self::of_stations(rows, contest, region);
+        }
         Some(expected)
+    }
+
+    fn of_stations(rows: &Rows, contest: &Contest, village: RegionCode) -> Vec<(StationCode, Self)> {
+        let station = |(key, row): (&RowKey, &Row)| match (key, row) {
+            (RowKey::Tally(id, code), Row::Tally(tally)) if *id == contest.id && lies_in(code, village) => {
+                let mut own = Self { forms: vec![tally.form.clone()], ..Self::default() };
+                own.add_votes(contest, 0, true);
+                own.add_short_names(rows, contest);
+                Some((*code, own))
+            }
+            _ => None,
+        };
+        rows.iter().filter_map(station).collect()
     }
 
     fn without_children(rows: &Rows, id: ContestId, region: RegionCode) -> Option<Self> {
@@ -94,7 +170,7 @@ impl Expected {
             expected.add_stations(rows, contest, region);
             // An election without parties adds up no votes.
             if contest.id == id || contest.kind == "pdpr" {
-                expected.add_votes(contest, first);
+                expected.add_votes(contest, first, contest.id == id);
                 expected.add_short_names(rows, contest);
             }
             let is_listed =
@@ -105,10 +181,12 @@ impl Expected {
             ("unofficial", true),
             ("demo", ledger.name == "rakit-demo"),
             ("rehearsal", ledger.master_data.rehearsal.is_some()),
+            ("partial", contests.iter().any(|contest| contest.id == id && is_partial(rows, contest))),
             ("closed", contests.iter().any(|contest| contest.status.retired)),
             ("disqualified", is_disqualified),
             ("dissolved", place.successor.is_some()),
         ];
+        expected.has_partial_contest = contests.iter().any(|contest| is_partial(rows, contest));
         expected.notices = notices.into_iter().filter(|(_, holds)| *holds).map(|(kind, _)| kind).collect();
         Some(expected)
     }
@@ -116,7 +194,8 @@ impl Expected {
     fn add_stations(&mut self, rows: &Rows, contest: &Contest, region: RegionCode) {
         for row in rows.values() {
             let Row::Station(station) = row else { continue };
-            let takes_part = contest.regions.iter().any(|area| lies_in(&station.code, *area));
+            let takes_part = contest.regions.iter().any(|area| lies_in(&station.code, *area))
+                && !contest.status.left_out.contains(&station.code);
             if station.withdrawal.is_some() || !takes_part || !lies_in(&station.code, region) {
                 continue;
             }
@@ -141,16 +220,27 @@ impl Expected {
     }
 
     /// Adds the votes of the forms from position `first` on. A party keeps the votes of a disqualified candidate.
-    fn add_votes(&mut self, contest: &Contest, first: usize) {
+    fn add_votes(&mut self, contest: &Contest, first: usize, with_boxes: bool) {
+        let party_of = |option: &ContestOption| {
+            contest.options.iter().find(|other| Some(&other.name) == option.party.as_ref())
+        };
+        let is_listed = |option: &ContestOption| party_of(option).is_some_and(|party| party.id != option.id);
+        let with_boxes = with_boxes && contest.options.iter().any(is_listed);
+        let counts = |id: &String| contest.status.disqualified.iter().all(|mark| mark.option != *id);
         for (position, option) in contest.options.iter().enumerate() {
-            let party = contest.options.iter().find(|other| Some(&other.name) == option.party.as_ref());
+            let party = party_of(option);
             let head = party.unwrap_or(option);
             let votes: u64 = self.forms[first..].iter().map(|form| u64::from(form.votes[position])).sum();
             let contestant = self.contestants.entry(head.order).or_default();
             contestant.name.clone_from(&head.name);
             contestant.on_forms += votes;
-            if contest.status.disqualified.iter().all(|mark| mark.option != head.id) {
-                contestant.votes += votes;
+            let counted = if counts(&head.id) { votes } else { 0 };
+            contestant.votes += counted;
+            if with_boxes && party.is_some() {
+                let own = if option.id == head.id { 0 } else { option.order };
+                contestant.boxes.entry(own).or_default().on_forms += votes;
+                contestant.boxes.entry(if counts(&option.id) { own } else { 0 }).or_default().counted +=
+                    counted;
             }
         }
     }
@@ -165,6 +255,18 @@ impl Expected {
 
     pub(super) fn votes(&self) -> u64 {
         self.contestants.values().map(|one| one.votes).sum()
+    }
+
+    /// Whether some party's total differs from its own box.
+    fn has_lists(&self) -> bool {
+        self.contestants.values().any(|one| one.boxes.get(&0).is_some_and(|own| own.on_forms < one.on_forms))
+    }
+
+    /// Whether a disqualification changes any votes.
+    pub(super) fn is_amended(&self) -> bool {
+        let mut all =
+            self.contestants.values().flat_map(|one| one.boxes.values().copied().chain([one.total()]));
+        all.any(|votes| votes.counted != votes.on_forms)
     }
 
     pub(super) fn leaders(&self) -> Vec<(u32, &Contestant)> {
@@ -233,9 +335,14 @@ impl Expected {
     pub(super) fn situations(&self) -> Vec<&'static str> {
         let any = |holds: &dyn Fn(&str) -> bool| FIGURES.iter().any(|(_, key)| holds(key));
         let is_whole = self.forms.iter().all(|form| !form.partial());
+        let has_lists = self.has_lists();
         let situations = [
             ("held beside counted", self.held > 0 && self.counted() > 0),
             ("leader", !self.leaders().is_empty()),
+            ("party list", has_lists),
+            ("party list beside held", has_lists && self.held > 0),
+            ("party list of a station", self.station_votes.iter().any(|(_, own)| own.has_lists())),
+            ("party list with void votes", has_lists && self.is_amended()),
             ("partial figure", any(&|key| (1..self.counted()).contains(&self.figure(key).1))),
             ("unknown figure", self.votes() > 0 && any(&|key| self.is_unknown(key))),
             ("turnout by votes", self.share("turnout", true) != self.share("turnout", false)),

@@ -1,0 +1,3 @@
+//! Tests of several reads together, on the in-memory model.
+
+mod phases;
