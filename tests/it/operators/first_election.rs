@@ -10,12 +10,13 @@ use tokio::process::Child;
 
 use super::Workplace;
 
-const PAIRS: &str = "nomor_urut;calon;wakil\n1;Ani Cendana;Budi Damar\n2;Citra Gaharu;Dedi Kenari\n";
-const STATIONS: &str = "kelurahan,tps,dpt\nGanting,1,412\nPasar Usang,1,505\n";
-const SETUP: &str = "setup --region 1374 --candidates calon.csv --stations tps.csv --rehearsal";
+pub(super) const PAIRS: &str =
+    "nomor_urut;calon;wakil\n1;Ani Cendana;Budi Damar\n2;Citra Gaharu;Dedi Kenari\n";
+pub(super) const STATIONS: &str = "kelurahan,tps,dpt\nGanting,1,412\nPasar Usang,1,505\n";
+const SETUP: &str = "setup --region 1374 --candidates calon.csv --stations tps.csv --poll-day 2099-11-27";
 
 /// A running node from `rakit init` with these flags, started without a password and without `--config`.
-async fn started(flags: &str) -> (Workplace, Child) {
+pub(super) async fn started(flags: &str) -> (Workplace, Child) {
     let place = Workplace::empty(1);
     let said = place.ok(&format!("init --cluster-dir c --base-port {} {flags}", place.port)).await;
     assert!(said.contains("the password of admin is in c/admin.password"), "{said}");
@@ -49,23 +50,21 @@ async fn setup_finishes_an_interrupted_run_and_then_changes_nothing() {
     let (place, _node) = started("--domain hasil.example").await;
     // A file in the place of the cards' directory stops the command at its last step.
     write_file(&place.path("kartu"), "");
-    place.rakit(&format!("{SETUP} --poll-day 2029-11-27")).await.expect_code(1);
+    place.rakit(SETUP).await.expect_code(1);
     assert_eq!(stored(&place).await, json!([1, 1, true]));
     fs::remove_file(place.path("kartu")).unwrap();
-    let first = set_up(&place, "--poll-day 2029-11-27").await;
+    let first = set_up(&place, "").await;
     assert_eq!(first["name"], "Wali Kota dan Wakil Wali Kota Padang Panjang");
     assert_eq!(first["url"], "https://hasil.example");
     assert_eq!([&first["voters"], &first["accounts"], &first["cards"], &first["created"]], [917, 11, 11, 11]);
     let codes = || fs::read_to_string(place.path("kartu/kode.csv")).unwrap();
     let printed = codes();
 
-    // The command neither restarts the rehearsal, nor takes back what an admin has changed.
-    place.ok("rehearsal end --reason selesai --yes").await;
+    // The command does not take back what an admin has changed.
     write_file(&place.path("akun.csv"), "akun,peran,lingkup\npemeriksa2-137401,petugas,137401\n");
     place.ok("import accounts akun.csv --codes kartu").await;
     let again = set_up(&place, "").await;
-    assert_eq!(json!([again["created"], again["changed"], again["rehearsal"]]), json!([0, 0, false]));
-    assert!(again["notes"].to_string().contains("rakit rehearsal begin"), "{again}");
+    assert_eq!(json!([again["created"], again["changed"], again["rehearsal"]]), json!([0, 0, true]));
     assert_eq!(codes(), printed);
 
     write_file(&place.path("tps.csv"), &format!("{STATIONS}Ganting,2,398\n"));
@@ -105,6 +104,28 @@ async fn setup_stores_nothing_if_a_file_or_the_address_is_wrong() {
 }
 
 #[tokio::test]
+async fn dry_run_of_setup_shows_the_files_without_a_cluster() {
+    let place = Workplace::empty(1);
+    write_file(&place.path("calon.csv"), PAIRS);
+    write_file(&place.path("tps.csv"), "Lurah,TPS,DPT\nGanting,1,412\n,2,398\nJumlah,2,810\n");
+    write_file(&place.path("kolom.toml"), "[columns]\ndesa = 'Lurah'\n");
+    let command = format!("{SETUP} --dry-run --columns kolom.toml");
+    let shown = place.rakit(&command).await.expect_code(0);
+    for words in [
+        "2  Citra Gaharu - Dedi Kenari",
+        "desa_kelurahan = \"Lurah\"",
+        "not covered (1): Padang Panjang Barat",
+    ] {
+        assert!(shown.stdout.contains(words), "{words}: {shown:?}");
+    }
+    assert!(shown.stderr.contains("skipped as sums: line 4"), "{shown:?}");
+    let answer = place.rakit(&format!("{command} --json")).await.expect_code(0).json();
+    let district = json!({"code": "137401", "name": "Padang Panjang Timur", "villages": 1, "stations": 2, "voters": 810});
+    assert_eq!(answer["preview"]["districts"], json!([district]));
+    assert!(!place.path("kartu").exists());
+}
+
+#[tokio::test]
 async fn setup_warns_of_a_private_address_and_of_lost_codes() {
     let (place, _node) = started("--nodes 1").await;
     let first = set_up(&place, "--url https://192.168.1.5").await;
@@ -135,4 +156,5 @@ fn both_languages_of_the_page_have_the_same_blocks() {
     };
     assert!(!blocks("first-election").is_empty());
     assert_eq!(blocks("first-election"), blocks("pemilihan-pertama"));
+    assert_eq!(blocks("next-election"), blocks("pemilihan-berikutnya"));
 }

@@ -29,8 +29,8 @@ async fn refusals_are_printed_in_the_language_of_the_locale() {
     shows(
         refusal(&cluster, &["rehearsal", "begin", "--reason", "gladi"]).await,
         [
-            "A rehearsal can begin only before the first form.",
-            "Latihan hanya dapat dimulai sebelum ada formulir.",
+            "A rehearsal can begin only before the first form of the open contests.",
+            "Latihan hanya dapat dimulai selama pemilihan yang terbuka belum mempunyai formulir.",
         ],
     );
     // A follower passes the leader's refusal on.

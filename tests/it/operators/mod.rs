@@ -8,6 +8,7 @@ mod http;
 mod languages;
 mod level_floor;
 mod logs;
+mod next_election;
 mod ready;
 mod resuming;
 mod starting;
