@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use texts::text;
 
 use crate::audit::{Audit, SumLines};
-use crate::header::Spellings;
 use crate::headings::{heading_key, line_keys};
+use crate::shape::Spellings;
 use crate::sums::{Claim, Sums, number};
 use crate::{Cause, Fault, Header, Row, cell, normalised};
 
@@ -57,7 +57,7 @@ impl Roles {
         let counts: BTreeSet<usize> =
             columns.filter(|(column, _)| column.counts).filter_map(|(_, position)| *position).collect();
         Self {
-            names: spellings.known_names(header),
+            names: header.known_names(&spellings),
             spellings,
             sums: Sums::new(counts.len()),
             counts: counts.into_iter().collect(),
@@ -71,7 +71,7 @@ impl Roles {
 
     /// Continues with the next sheet, which has the same columns. A sum there may cover the earlier sheets too.
     pub(crate) fn start_sheet(&mut self, header: &Header) {
-        self.names = self.spellings.known_names(header);
+        self.names = header.known_names(&self.spellings);
         self.start_page();
         self.below_header = true;
     }

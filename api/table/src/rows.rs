@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use texts::text;
 
-use crate::header::Spellings;
 use crate::records::{Record, Records};
 use crate::role::{self, Role, Roles};
+use crate::shape::Spellings;
 use crate::sheets::Sheets;
 use crate::{Fault, Header, Input, Row, Shape, SumLines, cell};
 
