@@ -7,6 +7,7 @@ mod checks;
 mod histories;
 mod model;
 mod votes;
+mod wording;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;

@@ -8,8 +8,8 @@ use api_contract::dto::text::grouped;
 use serde_json::{Value, json};
 
 use super::Case;
-use super::checks::part;
 use super::model::{Contestant, Expected, Votes, percent};
+use super::wording::part;
 use crate::web::tests::text;
 
 const AMENDED: &str = "Jumlah setelah pembatalan";
