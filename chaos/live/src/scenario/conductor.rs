@@ -25,6 +25,8 @@ use crate::{RunError, say};
 
 /// Range of the pause between two faults.
 const CALM_MS: (u64, u64) = (100, 700);
+/// A run that lacks writes lasts at most this many times as long as planned.
+const SLOWDOWN_MAX: u32 = 4;
 /// Longest wait for the nodes to settle at the end.
 const REST_MAX: Duration = Duration::from_mins(1);
 
@@ -50,7 +52,13 @@ impl Conductor<'_> {
         let mut bag: Vec<Kind> = Vec::new();
         let Plan { scenario, nodes, seconds, .. } = *self.plan;
         let wanted = || scenario.faults_wanted(self.kinds.len(), nodes, seconds, began.elapsed().as_secs());
-        while began.elapsed() < end || run_report.faults.len() < wanted() {
+        // The rate of writes depends on the machine, like latency. Without its limits, a run takes the time that it needs.
+        let lacks_writes = || {
+            self.plan.no_latency_limits
+                && self.record.writes() < scenario.least(seconds).1
+                && began.elapsed() < end.saturating_mul(SLOWDOWN_MAX)
+        };
+        while began.elapsed() < end || run_report.faults.len() < wanted() || lacks_writes() {
             sleep(Duration::from_millis(rng.between(CALM_MS.0, CALM_MS.1))).await;
             if bag.is_empty() {
                 bag = self.kinds.to_vec();
