@@ -28,6 +28,9 @@ use crate::common_name;
 /// Each writer reports the stations of its own village. Together they send 500 forms a second.
 const WRITERS: u32 = 50;
 const WRITER_PAUSE: Duration = Duration::from_millis(100);
+/// After a slow answer, a writer pauses this many times as long. Nodes put forms before photos, so a load that takes a
+/// slow machine's whole processor would keep the phones' photos waiting.
+const WRITER_BACKOFF: u32 = 4;
 const WRITER_STATIONS: u32 = 900;
 
 /// A cluster behind a load balancer that the script opens.
@@ -107,7 +110,11 @@ async fn report_village(officer: Officer, writer: u32) -> u32 {
         turns.tick().await;
         let request =
             officer.put_request(&format!("{}{number:03}", village(writer)), 0, Uuid::new_v4(), &body);
+        let sent = Instant::now();
         let Ok(answer) = client::send(request).await else { break };
+        if sent.elapsed() * WRITER_BACKOFF > WRITER_PAUSE {
+            turns.reset_after(sent.elapsed() * WRITER_BACKOFF);
+        }
         accepted += u32::from(answer.status == 201);
     }
     accepted
