@@ -135,8 +135,10 @@ impl Findings {
         }
     }
 
+    /// Records a notice. The first one of each kind is kept even beyond the limit, because a kind can decide the verdict.
     pub fn notice(&mut self, kind: FindingKind, text: String) {
-        if self.notices.len() < NOTICES_MAX && self.notices.iter().all(|notice| notice.text != text) {
+        let fits = self.notices.len() < NOTICES_MAX || self.notices.iter().all(|notice| notice.kind != kind);
+        if fits && self.notices.iter().all(|notice| notice.text != text) {
             self.notices.push(Finding::new(kind, &self.url, text));
         }
     }
@@ -184,5 +186,21 @@ impl From<AuditError> for Failure {
             AuditError::Fault(finding) => Self::unhealthy(finding.line()),
             AuditError::Incomplete(failure) => failure,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn many_unknown_fields_do_not_hide_an_unknown_layout() {
+        let mut findings = Findings::new("https://hasil.example");
+        for number in 0..2 * NOTICES_MAX {
+            findings.notice(FindingKind::UnknownField, number.to_string());
+        }
+        findings.notice(FindingKind::UnknownLayout, "layout".to_owned());
+        assert_eq!(findings.notices.len(), NOTICES_MAX + 1);
+        assert_eq!(findings.notices.last().unwrap().kind, FindingKind::UnknownLayout);
     }
 }
