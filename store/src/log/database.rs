@@ -70,6 +70,10 @@ pub(super) fn empty<E: Engine>(
         database.write(&batch)?;
         database.flush()?;
         database.compact();
+    } else {
+        tracing::warn!(
+            "the disk is too full to delete the old copy of the Raft log; free 64 MiB and restart the node"
+        );
     }
     Ok(())
 }
