@@ -72,6 +72,8 @@ fn table(contest: &Contest, results: &ResultsPage) -> Table {
         let note = if is_void { " (di formulir, sebelum pembatalan)" } else { "" };
         Column { name: format!("{}. {}{note}", choice.number(), choice.box_name()), numeric: true }
     }));
+    let parties = ballot(&contest.options).into_iter().filter_map(|choice| choice.total_line());
+    heads.extend(parties.map(|name| Column { name, numeric: true }));
     heads.extend(columns(&["#Suara sah", "#Tidak sah", "#Pengguna hak pilih"]));
     let mut rows: Vec<Row> = results.children.iter().map(|child| row(contest, child)).collect();
     rows.push(total(contest, results, stations));
@@ -117,12 +119,36 @@ fn total(contest: &Contest, results: &ResultsPage, stations: bool) -> Row {
 }
 
 fn sums(contest: &Contest, totals: Option<&Totals>) -> Vec<Value> {
-    let choices = ballot(&contest.options).into_iter();
-    let votes = choices.map(|choice| totals?.votes.of(&choice.option.id));
+    let choices = ballot(&contest.options);
+    let votes = choices.iter().map(|choice| totals?.votes.of(&choice.option.id));
+    let parties = choices.iter().filter(|choice| choice.is_own_box).map(|own| {
+        let list = choices.iter().filter(|choice| choice.option.party == own.option.party);
+        totals.map(|totals| list.map(|choice| totals.counted().at(choice.position)).sum())
+    });
     let forms = totals.and_then(|totals| totals.forms);
     let forms = forms.map_or([None; 3], |forms| [forms.valid, forms.invalid, forms.turnout].map(Some));
     let sums = totals.map_or([None; 3], |totals| [totals.valid, totals.invalid, totals.turnout].map(Some));
     // A figure that no form gives is unknown.
     let rest = sums.into_iter().zip(forms).map(|(sum, forms)| sum.filter(|_| forms != Some(0)));
-    votes.chain(rest).map(Value::from).collect()
+    votes.chain(parties).chain(rest).map(Value::from).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn party_total_follows_the_boxes() {
+        let option = |id, name, order| json!({"id": id, "name": name, "order": order, "party": "Satu"});
+        let options = [option("1", "Satu", 1), option("1.1", "Ani", 1), option("1.2", "Budi", 2)];
+        let contest = json!({"id": "pdpr-3201", "name": "DPR", "kind": "pdpr", "region": "32", "regions": ["32"], "partial_forms": true, "photo_required": false, "options": options});
+        let votes = json!({"1": 4, "1.1": 10, "1.2": 3});
+        let totals =
+            json!({"votes": votes, "valid": 17, "invalid": 0, "total": 17, "registered": 20, "turnout": 17});
+        let totals = serde_json::from_value(totals).unwrap();
+        let cells = sums(&serde_json::from_value(contest).unwrap(), Some(&totals));
+        assert_eq!(cells[..4], [4, 10, 3, 17].map(Value::Count));
+    }
 }
