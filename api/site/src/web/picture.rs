@@ -2,6 +2,7 @@
 //!
 //! The footer gets as many lines as the progress and the notices need. The bars share the space that is left.
 
+use api_reads::notices::NoticeKind;
 use api_reads::ports::ReadError;
 use bytes::Bytes;
 use image::Rgb;
@@ -68,12 +69,17 @@ pub(super) fn draw(summary: &Summary) -> Canvas {
     let mut canvas = Canvas::new(WIDTH, HEIGHT);
     canvas.fill((0, 0), (WIDTH, HEADER_HEIGHT), BRAND);
     let mut right = RIGHT;
-    // On a demo site, put the "DEMO" label in the header too, in case an app crops the footer.
+    // Mark a demo or a rehearsal in the header too, in case an app crops the footer.
     if summary.frame.demo.is_some() {
         right -= 150;
         canvas.fill((right + 10, 0), (WIDTH, HEADER_HEIGHT), DEMO);
         canvas.write((right, 44, RIGHT), Pen::bold(50, PAPER).flush_right(), "DEMO");
         canvas.write((right, 68, RIGHT), Pen::regular(24, PAPER).flush_right(), "angka rekaan");
+    } else if summary.frame.notices.has(NoticeKind::Rehearsal) {
+        right -= 210;
+        canvas.fill((right + 10, 0), (WIDTH, HEADER_HEIGHT), NOTICE);
+        canvas.write((right, 44, RIGHT), Pen::bold(44, INK).flush_right(), "LATIHAN");
+        canvas.write((right, 68, RIGHT), Pen::regular(24, INK).flush_right(), "bukan hasil");
     }
     let mut left = MARGIN;
     if let Some(logo) = &summary.frame.organiser.logo {
