@@ -67,7 +67,9 @@ pub(crate) fn coverage(
         };
         for code in part.status.left_out.iter().filter(is_inside) {
             if let Some(station) = view.station(*code)?.filter(|station| station.withdrawal.is_none()) {
-                coverage.remove(&station);
+                coverage = coverage.without(&station).ok_or_else(|| {
+                    ReadError::Store(format!("the counts of region {} lack station {code}", region.code))
+                })?;
             }
         }
     }

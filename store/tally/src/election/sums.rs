@@ -8,6 +8,7 @@ use crate::aggregate::{Aggregate, Totals};
 use crate::contest::Contest;
 use crate::ids::ContestId;
 use crate::region::{Level, Region, RegionCode};
+use crate::station::Station;
 
 use super::kind::Kind;
 use super::layout::{Constituency, Layout};
@@ -37,12 +38,13 @@ impl Coverage {
         self.shift(region, &u64::strict_add);
     }
 
-    /// Subtracts one of the counted stations.
-    pub fn remove(&mut self, station: &crate::station::Station) {
-        self.stations = self.stations.saturating_sub(1);
-        self.registered = self.registered.saturating_sub(station.registered.unwrap_or(0).into());
-        self.stations_registered =
-            self.stations_registered.saturating_sub(station.registered.is_some().into());
+    /// The counts without one of their stations. `None` if they are too small to include it.
+    pub fn without(self, station: &Station) -> Option<Self> {
+        Some(Self {
+            stations: self.stations.checked_sub(1)?,
+            registered: self.registered.checked_sub(station.registered.unwrap_or(0).into())?,
+            stations_registered: self.stations_registered.checked_sub(station.registered.is_some().into())?,
+        })
     }
 
     fn shift(&mut self, region: &Region, step: Step<'_>) {
