@@ -4,6 +4,7 @@
 //! between options that have votes, the operator must say what the votes follow.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, UNIX_EPOCH};
 
 use api_contract::dto::catalog::ContestPage;
 use clap::ValueEnum;
@@ -12,6 +13,7 @@ use node_setup::text;
 use serde_json::{Value, json};
 use tally::contest::{Contest, ContestOption, same_name};
 use tally::ids::ContestId;
+use tally::phases::POLL_DAY_AGE_MS_MAX;
 
 use super::contest_checks::{as_stored, validate};
 use super::contest_matching::{
@@ -178,6 +180,23 @@ fn check_rename(
             "{id}: the votes stored for {old:?} become the votes of {new:?}"
         )
     }))
+}
+
+/// Refuses a poll day that moves back to one that has begun, because practice forms would turn real.
+pub(super) fn check_earlier_day(before: &Contest, after: &Contest) -> Result<(), Failure> {
+    let Some((old, new)) = before.poll_day.zip(after.poll_day).filter(|(old, new)| new < old) else {
+        return Ok(());
+    };
+    let age =
+        after.poll_begins_at().and_then(|begin| (UNIX_EPOCH + Duration::from_millis(begin.0)).elapsed().ok());
+    if age.is_none_or(|age| age >= Duration::from_millis(POLL_DAY_AGE_MS_MAX)) {
+        return Ok(());
+    }
+    let id = before.id;
+    Err(Failure::precondition(text!(
+        "{id}: dengan {new} sebagai ganti {old}, semua formulir sejak {new} menjadi hasil sebenarnya, juga yang bertanda latihan. Jika harinya memang {new}, tambahkan --mistyped-day. Tidak ada yang disimpan",
+        "{id}: with {new} in place of {old}, all forms since {new} become real, also those marked as practice. If {new} is the right day, add --mistyped-day. Nothing was stored"
+    )))
 }
 
 /// The disqualifications of a contest, for the same persons and parties in the contest that replaces it.

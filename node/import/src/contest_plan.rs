@@ -24,7 +24,7 @@ use tally::contest_changes::contest_changes;
 use tally::ids::ContestId;
 
 use super::contest_checks::{as_stored, validate};
-use super::contest_corrections::{Correction, Marks, OptionKey, VotesFollow, correction};
+use super::contest_corrections::{Correction, Marks, OptionKey, VotesFollow, check_earlier_day, correction};
 use super::contest_matching::numbers;
 use super::contest_names::renewed_name;
 use super::contests::Spool;
@@ -40,6 +40,8 @@ const WARNINGS_MAX: usize = 100;
 pub struct Corrections<'r> {
     pub reason: &'r str,
     pub votes_follow: Option<VotesFollow>,
+    /// The operator says that the stored poll day was wrong, and the vote is the same.
+    pub is_day_mistyped: bool,
 }
 
 /// A correction after which other options are disqualified than before.
@@ -115,7 +117,7 @@ impl<'r> ContestPlan<'r> {
         key: OptionKey,
     ) -> Result<(), Failure> {
         let id = &page.contest.id;
-        let Some(Corrections { votes_follow, .. }) = self.corrections else {
+        let Some(Corrections { votes_follow, is_day_mistyped, .. }) = self.corrections else {
             let Correction { before, mut after, .. } = correction(page, value, key, None, false)?;
             // The same files gave this contest a shorter name in release 0.4.0. Only a correction renames it.
             if key == OptionKey::Number && renewed_name(&page.contest).as_ref() == Some(&after.name) {
@@ -141,6 +143,9 @@ impl<'r> ContestPlan<'r> {
         if differences.is_empty() {
             self.unchanged += 1;
             return Ok(());
+        }
+        if !is_day_mistyped {
+            check_earlier_day(&before, &after)?;
         }
         let ballot = |contest: &Contest| {
             let ids = contest.options.iter().map(|option| option.id.clone());

@@ -25,10 +25,6 @@ pub struct Intent<'r> {
     pub corrections: Option<Corrections<'r>>,
     /// A contest with real forms may be closed.
     pub is_new_vote: bool,
-    /// The stored poll day was mistyped.
-    pub is_same_day: bool,
-    /// The date in Indonesia's easternmost zone, as `YYYY-MM-DD`.
-    pub today: &'r str,
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -58,7 +54,6 @@ pub async fn find(client: &Client, ballot: &mut Contest, intent: Intent<'_>) -> 
         has_real_forms(client, &stored.id).await? && is_new_vote(stored, ballot, intent)?
     };
     if !is_new {
-        check_earlier_day(stored, ballot, intent)?;
         ballot.id.clone_from(&stored.id);
         ballot.regions.clone_from(&stored.regions);
         return Ok(Vote::Stored);
@@ -109,19 +104,6 @@ fn check_not_repeated(closed: &Contest, ballot: &Contest) -> Result<(), Failure>
     )))
 }
 
-/// Refuses a poll day that moves back to one that has begun, unless the operator says so. Practice forms would turn real.
-fn check_earlier_day(stored: &Contest, ballot: &Contest, intent: Intent<'_>) -> Result<(), Failure> {
-    let Some((old, new)) = stored.poll_day.as_deref().zip(ballot.poll_day.as_deref()) else { return Ok(()) };
-    if intent.is_same_day || new >= old || new > intent.today {
-        return Ok(());
-    }
-    let id = &stored.id;
-    Err(Failure::precondition(text!(
-        "{id}: dengan {new} sebagai ganti {old}, semua formulir sejak {new} menjadi hasil sebenarnya, juga yang bertanda latihan. Jika harinya memang {new}, pakai --corrections --reason TEKS --mistyped-day. Tidak ada yang disimpan",
-        "{id}: with {new} in place of {old}, all forms since {new} become real, also those marked as practice. If {new} is the right day, use --corrections --reason TEXT --mistyped-day. Nothing was stored"
-    )))
-}
-
 /// Whether the ballot is that of a new vote, for a stored contest with real forms. Fails if the operator must say more.
 fn is_new_vote(stored: &Contest, ballot: &Contest, intent: Intent<'_>) -> Result<bool, Failure> {
     let id = &stored.id;
@@ -141,7 +123,7 @@ fn is_new_vote(stored: &Contest, ballot: &Contest, intent: Intent<'_>) -> Result
                 "Only if the persons are the same, use --corrections --reason TEXT --votes-follow number"
             ),
         )
-    } else if is_later && !intent.is_same_day {
+    } else if is_later && !intent.corrections.is_some_and(|corrections| corrections.is_day_mistyped) {
         (
             text!("harinya {old_day}, bukan {day}", "its day is {old_day}, not {day}"),
             text!(

@@ -20,11 +20,16 @@ pub(in crate::cli) struct CorrectionFlags {
     /// | Yang diikuti suara tersimpan bila nama pindah nomor urut: name (nama) atau number (nomor urut)
     #[arg(long, value_name = "WHICH", requires = "corrections")]
     votes_follow: Option<VotesFollow>,
+    /// The stored poll day was mistyped: keep the contest and its forms
+    /// | Hari pemungutan yang tersimpan salah ketik: kontes dan formulirnya tetap
+    #[arg(long, requires = "corrections")]
+    mistyped_day: bool,
 }
 
 impl CorrectionFlags {
     /// `None` without `--corrections`.
     pub(in crate::cli) fn requested(&self) -> Option<Corrections<'_>> {
-        self.reason.as_deref().map(|reason| Corrections { reason, votes_follow: self.votes_follow })
+        let (votes_follow, is_day_mistyped) = (self.votes_follow, self.mistyped_day);
+        self.reason.as_deref().map(|reason| Corrections { reason, votes_follow, is_day_mistyped })
     }
 }

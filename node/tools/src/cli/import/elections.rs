@@ -88,7 +88,7 @@ fn parse_basis_points(text: &str) -> Result<u32, String> {
 }
 
 pub(super) async fn contests(arguments: &ContestsArguments, output: &Output) -> Result<(), Failure> {
-    let spool = contests_file::read(&arguments.source.file, encode_contest)?;
+    let spool = contests_file::read(arguments.source.without_sheets()?, encode_contest)?;
     send(&spool, OptionKey::Id, None, arguments, output).await
 }
 

@@ -1,6 +1,6 @@
 //! The flags that all imports share.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
@@ -60,6 +60,16 @@ impl Source {
     /// Opens the file as a table.
     pub(super) fn table(&self) -> Result<TableFile, Failure> {
         TableFile::open(&self.file)?.with_sheets(&self.sheets)
+    }
+
+    /// The path of a file that is no table.
+    pub(super) fn without_sheets(&self) -> Result<&Path, Failure> {
+        self.sheets.is_empty().then_some(self.file.as_path()).ok_or_else(|| {
+            Failure::usage(text!(
+                "berkas JSON tidak punya lembar; hapus --sheet",
+                "a JSON file has no sheets; remove --sheet"
+            ))
+        })
     }
 
     pub(super) fn patience(&self) -> Duration {

@@ -41,10 +41,6 @@ pub(super) struct Flags {
     /// | Bila calonnya lain atau harinya lebih akhir: menutup kontes tersimpan, dan membuka kontes tanpa suara
     #[arg(long, conflicts_with_all = ["votes_follow", "mistyped_day"])]
     new_vote: bool,
-    /// The stored poll day was mistyped: keep the contest and its forms
-    /// | Hari pemungutan yang tersimpan salah ketik: kontes dan formulirnya tetap
-    #[arg(long, requires = "corrections")]
-    mistyped_day: bool,
     #[command(flatten)]
     correction: CorrectionFlags,
 }
@@ -72,13 +68,7 @@ impl<'a> Changes<'a> {
         flags: &'a Flags,
         election: &mut Election,
     ) -> Result<Self, Failure> {
-        let today = today().to_string();
-        let intent = Intent {
-            corrections: flags.correction.requested(),
-            is_new_vote: flags.new_vote,
-            is_same_day: flags.mistyped_day,
-            today: &today,
-        };
+        let intent = Intent { corrections: flags.correction.requested(), is_new_vote: flags.new_vote };
         let area = election.area.code;
         let stations = stations::compare(client, area, &election.stations.codes()).await?;
         let mut changes = Self { client, flags, votes: Vec::new(), stations, counting: Vec::new() };
