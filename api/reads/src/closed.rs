@@ -18,6 +18,15 @@ use transparency::totals::SignedTotals;
 
 use crate::ports::{ConfirmationTime, ReadError, ShareCache, StateView};
 
+/// The closed contests of a region that have a form anywhere, sorted by identifier.
+pub fn with_forms(view: &dyn StateView, region: RegionCode) -> Result<Vec<&Arc<Contest>>, ReadError> {
+    let mut found = Vec::new();
+    for contest in view.catalog().closed_in(region) {
+        found.extend(view.aggregate(&contest.id, RegionCode::NATION)?.map(|_| contest));
+    }
+    Ok(found)
+}
+
 /// Dereferences to the view through which a contest is read.
 pub struct ContestView<'v> {
     current: &'v dyn StateView,

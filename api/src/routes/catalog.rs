@@ -7,8 +7,8 @@ use api_contract::dto::catalog::{BallotChoices, CatalogEntry, CatalogPage, Conte
 use api_contract::dto::contests::{Contest, DisqualifiedOption};
 use api_contract::error::{Code, Problem};
 use api_http::address::ClientAddress;
-use api_reads::elections;
 use api_reads::ports::StateView;
+use api_reads::{closed, elections};
 use axum::extract::{Path, State};
 use axum::response::Response;
 use bytes::Bytes;
@@ -132,7 +132,13 @@ pub(super) async fn list(
     let view = state.view(params.read_options()?).await?;
     let catalog = view.catalog();
     let station = StationCode::parse(&place);
-    let mut matches = catalog.contests_in(region_of(&*view, &place)?).into_iter().filter(|contest| {
+    let region = region_of(&*view, &place)?;
+    let candidates = if params.flag("retired")? {
+        closed::with_forms(&*view, region)?
+    } else {
+        catalog.contests_in(region)
+    };
+    let mut matches = candidates.into_iter().filter(|contest| {
         after.is_none_or(|after| contest.id > after)
             && station.is_none_or(|station| !contest.leaves_out(station))
             && kind.is_none_or(|kind| contest.kind.eq_ignore_ascii_case(kind))

@@ -56,16 +56,11 @@ impl FormFilter {
         let rule = params.one("rule")?.map(|text| {
             RuleId::parse(text).ok_or_else(|| Problem::invalid_field("rule", texts::not_a_rule("R14")))
         });
-        let flag = |name: &str| match params.one(name)? {
-            None | Some("false") => Ok(false),
-            Some("true") => Ok(true),
-            Some(_) => Err(Problem::invalid_field(name, texts::not_a_flag())),
-        };
         Ok(Self {
             state: state.transpose()?,
             rule: rule.transpose()?,
-            flagged: flag("flagged")?,
-            approval: flag("approval_pending")?,
+            flagged: params.flag("flagged")?,
+            approval: params.flag("approval_pending")?,
         })
     }
 

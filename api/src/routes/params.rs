@@ -49,6 +49,15 @@ impl Params {
         number.map(Some).ok_or_else(|| Problem::invalid_field(name, texts::not_in_range(least, most)))
     }
 
+    /// `true` or `false`; false if the parameter is absent.
+    pub(super) fn flag(&self, name: &str) -> Result<bool, Problem> {
+        match self.one(name)? {
+            None | Some("false") => Ok(false),
+            Some("true") => Ok(true),
+            Some(_) => Err(Problem::invalid_field(name, texts::not_a_flag())),
+        }
+    }
+
     /// A search text of limited length.
     pub(super) fn words(&self, name: &str) -> Result<Option<&str>, Problem> {
         let text = self.one(name)?;

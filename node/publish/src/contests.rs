@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use api_contract::dto::catalog::{BallotChoices, CatalogPage, default_rank};
+use api_contract::dto::catalog::{BallotChoices, CatalogEntry, CatalogPage, default_rank};
 use api_contract::dto::regions::RegionPage;
 use node_setup::failure::Failure;
 use serde::Deserialize;
@@ -32,7 +32,7 @@ const BALLOTS_PER_STATION: usize = 5;
 pub(super) struct ContestList {
     pub(super) metadata: ResponseMetadata,
     pub(super) content: Arc<Content>,
-    /// All contests and elections, starting with the one that the home page shows.
+    /// All contests and elections, starting with the one that the home page shows. The closed contests come last.
     pub(super) held: Arc<[SiteContest]>,
 }
 
@@ -62,9 +62,24 @@ impl ContestList {
                 .ok_or_else(invalid);
         };
         let ballots: BallotChoices = read_json(source, "/api/v1/ballots/0", answer.metadata.index).await?;
-        let members = members(source, answer.metadata.index).await?;
-        let held = in_order(&body, ballots, &members).ok_or_else(invalid)?;
-        Ok(Self { metadata: answer.metadata, content: Arc::new(Content::pack(body)), held })
+        let open = catalog(source, "", answer.metadata.index).await?.into_iter();
+        let members = open.filter(|entry| entry.election.is_some()).map(|entry| entry.id).collect();
+        let mut held = in_order(&body, ballots, &members).ok_or_else(invalid)?;
+        // An election may have taken the identifier of a closed contest, and with it its addresses.
+        let taken: BTreeSet<ContestId> = held.iter().map(|held| held.contest).collect();
+        for entry in catalog(source, "&retired=true", answer.metadata.index).await? {
+            let codes = ContestId::parse(&entry.id).zip(RegionCode::parse(&entry.region));
+            let (contest, region) = codes.ok_or_else(invalid)?;
+            if !taken.contains(&contest) {
+                held.push(SiteContest { contest, region, election: false, kind: None, is_closed: true });
+            }
+        }
+        Ok(Self { metadata: answer.metadata, content: Arc::new(Content::pack(body)), held: held.into() })
+    }
+
+    /// The contest or election that the home page shows. `None` if none is open.
+    pub(super) fn home(&self) -> Option<&SiteContest> {
+        self.held.first().filter(|first| !first.is_closed)
     }
 
     /// Estimates the number of forms, from the stations and their ballots.
@@ -77,17 +92,19 @@ impl ContestList {
         Ok(nation.stations.saturating_mul(units::to_u64(ballots)))
     }
 
-    /// Adds a description to the draft for each contest that is in the transparency log but missing from this contest
-    /// list. A verifier can then see that the contest is retired, not hidden.
+    /// Adds a description to the draft for each closed contest, and for each other one that is in the transparency log
+    /// but not open. A verifier can then see that the contest is retired, not hidden.
     pub(super) async fn describe_unlisted(
         &self,
         source: &Source,
         draft: &mut Draft<'_>,
     ) -> Result<(), Failure> {
-        let listed: BTreeSet<&str> = self.held.iter().map(|held| held.contest.as_str()).collect();
+        let open = self.held.iter().filter(|held| !held.is_closed);
+        let listed: BTreeSet<&str> = open.map(|held| held.contest.as_str()).collect();
         let logged = draft.entries().keys().filter_map(|path| path.as_str().strip_prefix(OPTION_LISTS));
-        let unlisted = logged.filter(|id| !listed.contains(id));
-        let paths = unlisted.filter_map(|id| SitePath::parse(&format!("{CONTESTS}/{id}")));
+        let closed = self.held.iter().filter(|held| held.is_closed).map(|held| held.contest.as_str());
+        let unlisted: BTreeSet<&str> = logged.filter(|id| !listed.contains(id)).chain(closed).collect();
+        let paths = unlisted.into_iter().filter_map(|id| SitePath::parse(&format!("{CONTESTS}/{id}")));
         for path in paths.filter(|path| !draft.entries().contains_key(path)).collect::<Vec<_>>() {
             let answer = source.fetch_changed(path.as_str(), Media::Json, None, self.metadata.index).await?;
             if let Some((body, metadata)) = answer.and_then(|answer| Some((answer.body?, answer.metadata))) {
@@ -104,24 +121,19 @@ async fn read_json<T: DeserializeOwned>(source: &Source, address: &str, floor: u
     parsed.ok_or_else(|| contract_violation(&address))
 }
 
-/// The contests that are part of an election.
-async fn members(source: &Source, floor: u64) -> Result<BTreeSet<String>, Failure> {
-    let (mut members, mut next) = (BTreeSet::new(), String::new());
+/// All pages of `/catalog/0`, with more parameters in `query`.
+async fn catalog(source: &Source, query: &str, floor: u64) -> Result<Vec<CatalogEntry>, Failure> {
+    let (mut entries, mut next) = (Vec::new(), String::new());
     loop {
-        let address = format!("/api/v1/catalog/0?limit=1000&min_index={floor}{next}");
+        let address = format!("/api/v1/catalog/0?limit=1000&min_index={floor}{query}{next}");
         let page: CatalogPage = read_json(source, &address, floor).await?;
-        members
-            .extend(page.contests.into_iter().filter(|entry| entry.election.is_some()).map(|entry| entry.id));
-        let Some(after) = page.next else { return Ok(members) };
+        entries.extend(page.contests);
+        let Some(after) = page.next else { return Ok(entries) };
         next = format!("&next={after}");
     }
 }
 
-fn in_order(
-    contests: &[u8],
-    choices: BallotChoices,
-    members: &BTreeSet<String>,
-) -> Option<Arc<[SiteContest]>> {
+fn in_order(contests: &[u8], choices: BallotChoices, members: &BTreeSet<String>) -> Option<Vec<SiteContest>> {
     let mut contests = serde_json::from_slice::<Outlines>(contests).ok()?.contests;
     contests.sort_by_key(|contest| {
         RegionCode::parse(&contest.region).map(|region| default_rank(region, &contest.kind))
@@ -135,6 +147,7 @@ fn in_order(
             region: RegionCode::parse(&region)?,
             election: false,
             kind: Kind::of(&kind).filter(|_| members.contains(&id)),
+            is_closed: false,
         });
         for ballot in ballots.extract_if(.., |ballot| ballot.election.as_ref() == Some(&kind)) {
             // If an election has several contests, the pages show the election as a whole instead of its contests. Such
@@ -147,9 +160,10 @@ fn in_order(
                     region: RegionCode::NATION,
                     election: true,
                     kind: Kind::of(&kind),
+                    is_closed: false,
                 },
             );
         }
     }
-    Some(held.into())
+    Some(held)
 }

@@ -66,7 +66,7 @@ impl Walk<'_, '_> {
         let former = self.former(contest, region);
         let mut register: Vec<Page> = self.register_page(SitePath::region(region)).into_iter().collect();
         let mut shown = vec![self.page(SitePath::page(contest, region))];
-        if self.contests.first() == Some(&held) && held.region == region {
+        if self.contests.first() == Some(&held) && !held.is_closed && held.region == region {
             shown.push(self.page(SitePath::home()));
         }
         if former.as_ref().is_some_and(needs_check) {
@@ -76,7 +76,7 @@ impl Walk<'_, '_> {
             // Not among `shown`, because a region may have no estimate.
             register.push(self.page(SitePath::seats(contest, region)));
         }
-        if self.plan.sirekap {
+        if self.plan.sirekap && !held.is_closed {
             register.extend(self.register_page(SitePath::sirekap_regions(contest, region)));
             if region == RegionCode::NATION {
                 register.extend(self.register_page(SitePath::sirekap_options(contest)));

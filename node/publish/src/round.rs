@@ -258,7 +258,7 @@ impl Publication {
         let scope = (*self.plan.links.get_or_insert(former) == Links::Published).then(|| {
             let Plan { depth, downloads, attachments, .. } = self.plan;
             let held = &begin.contests.held;
-            let has_home = held.first().is_none_or(|first| first.region.level() <= depth.level());
+            let has_home = begin.contests.home().is_none_or(|first| first.region.level() <= depth.level());
             let stand_ins = (self.site.stand_ins)(&[]).into_iter().map(|(path, _)| path);
             let fixed = FIXED.into_iter().chain([CONTESTS]).chain(has_home.then_some("/")).chain(stand_ins);
             let contests = held.iter().map(|held| (held.contest, held.seats_level())).collect();
@@ -294,7 +294,7 @@ impl Publication {
 
     /// Fetches the pages that do not depend on forms.
     async fn fixed(&self, draft: &mut Draft<'_>, begin: &RoundInputs) -> Result<(), Failure> {
-        let home = begin.contests.held.is_empty().then_some("/");
+        let home = begin.contests.home().is_none().then_some("/");
         let elections = self.plan.sirekap && begin.contests.held.iter().any(|held| held.election);
         let lists = SIREKAP_LISTS.into_iter().filter(|_| elections);
         let paths = FIXED

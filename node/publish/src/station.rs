@@ -37,7 +37,7 @@ impl Walk<'_, '_> {
 
     fn form_requests(
         &self,
-        SiteContest { contest, kind, .. }: SiteContest,
+        SiteContest { contest, kind, is_closed, .. }: SiteContest,
         station: StationCode,
     ) -> Requests {
         let mut register: Vec<Page> = self.register_page(SitePath::station(station)).into_iter().collect();
@@ -54,9 +54,11 @@ impl Walk<'_, '_> {
         }
         let mut shown = vec![self.page(SitePath::form_page(station, contest))];
         if self.is_first_at(station, contest) {
-            shown.push(self.page(SitePath::station_page(station)));
+            // Beside a closed contest, that page may show another one.
+            if is_closed { &mut register } else { &mut shown }
+                .push(self.page(SitePath::station_page(station)));
         }
-        if self.plan.sirekap {
+        if self.plan.sirekap && !is_closed {
             let election = kind.and_then(|kind| ContestId::parse(kind.id));
             let files = [contest].into_iter().chain(election).map(|id| SitePath::sirekap_form(id, station));
             shown.extend(files.map(|path| self.page(path)));

@@ -51,6 +51,8 @@ pub(super) struct SiteContest {
     pub(super) election: bool,
     /// The kind of this election, or of the election that this contest belongs to.
     pub(super) kind: Option<&'static Kind>,
+    /// A closed contest has no files in Sirekap's format, and is never the one that the home page shows.
+    pub(super) is_closed: bool,
 }
 
 impl SiteContest {

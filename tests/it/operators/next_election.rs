@@ -129,3 +129,30 @@ async fn replaced_candidate_gets_a_new_vote_and_the_closed_one_keeps_its_registe
     assert_eq!(json!([again["contest"], again["created"], again["changed"]]), json!(["pkwkk-1374-2", 0, 0]));
     place.rakit("contests restore pkwkk-1374 --reason keliru").await.expect_code(5);
 }
+
+#[tokio::test]
+async fn closed_contest_stays_on_the_published_site_and_on_its_stations_pages() {
+    let (place, _node) = started("--domain hasil.example").await;
+    place.ok(&setup(-1, "")).await;
+    send(&place, MAYOR, 41).await;
+    place.ok("contests retire pkwkk-1374 --reason selesai").await;
+    for (path, words) in [
+        ("/", "/pkwkk-1374/1374"),
+        ("/tps/1374011001001", "ditutup"),
+        ("/cari?q=ganting", "/pkwkk-1374/1374011001"),
+    ] {
+        wait::until(path, async || Some(get(&place, path).await).filter(|page| page.contains(words))).await;
+    }
+    let report = place.rakit("publish --dir situs --depth station --sirekap --json").await;
+    assert_eq!(report.expect_code(0).json()["whole"], true);
+    for (path, words) in [
+        ("index.html", " href=\"/pkwkk-1374/1374\""),
+        ("pkwkk-1374/1374011001/index.html", "ditutup"),
+        ("tps/1374011001001/pkwkk-1374/index.html", "Ani Cendana"),
+    ] {
+        let page = std::fs::read_to_string(place.path(&format!("situs/current/{path}"))).unwrap();
+        assert!(page.contains(words), "{path}: {page}");
+    }
+    write_file(&place.path("kunci.txt"), &get(&place, "/log/keys").await);
+    place.ok("verify results situs --keys kunci.txt --excluded pkwkk-1374").await;
+}

@@ -129,6 +129,7 @@ groups! {
     OF_CONTEST: [CONTEST];
     IN_REGION: [REGION];
     OF_KIND: [query("kind", Values::Text, "pdpr", "Only contests of this kind.")];
+    RETIRED: [query("retired", Values::Flag, "false", "The closed contests with forms, instead of the open ones.")];
     OF_ACCOUNT: [query("account", Values::Text, "petugas-gambir", "Account name. Default: the caller's.")];
     SEARCH: [query("q", SEARCH_TEXT, "gambir", "The name or code to find.").required(), LIMIT];
     FEED: [

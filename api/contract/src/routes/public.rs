@@ -40,7 +40,8 @@ routes! {
         GetBallots: Get "/api/v1/ballots/{place}", READ, [FRESHNESS] => [page::<BallotChoices>()],
             "Ballots of a region or station | Surat suara di satu wilayah atau TPS",
             "The contests that are held there, by kind.";
-        ListCatalog: Get "/api/v1/catalog/{place}", READ, [FRESHNESS, OF_KIND, PAGING] => [page::<CatalogPage>()],
+        ListCatalog: Get "/api/v1/catalog/{place}", READ, [FRESHNESS, OF_KIND, RETIRED, PAGING]
+            => [page::<CatalogPage>()],
             "Constituencies of a region or station | Daftar dapil di satu wilayah atau TPS", "Sorted by id, in pages.";
         GetSeats: Get "/api/v1/seats/{contest}/{region}", READ, [FRESHNESS] => [page::<SeatsPage>()],
             "Estimated seats of a council or the DPD | Perkiraan kursi satu dewan atau DPD",

@@ -2,8 +2,10 @@
 //!
 //! Invariant: every link leads to a page that exists in the same view.
 
+use std::cmp::Reverse;
+
 use api_contract::dto::catalog::{BALLOTS_MAX, ballots, default_rank, top_region};
-use api_reads::closed::ContestView;
+use api_reads::closed::{self, ContestView};
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
 use tally::contest::Contest;
@@ -69,6 +71,20 @@ pub(super) fn trend_address(view: &dyn StateView, contest: &Contest, region: Reg
 pub(super) fn default_contest(view: &dyn StateView, region: RegionCode) -> Option<&Contest> {
     let contests = view.catalog().contests_in(region).into_iter().map(AsRef::as_ref);
     contests.min_by_key(|contest: &&Contest| default_rank(contest.region(), &contest.kind))
+}
+
+/// Like [`default_contest`], but a region without an open contest shows its latest closed one that has forms.
+pub(super) fn latest_contest(
+    view: &dyn StateView,
+    region: RegionCode,
+) -> Result<Option<&Contest>, ReadError> {
+    if let Some(open) = default_contest(view, region) {
+        return Ok(Some(open));
+    }
+    let closed = closed::with_forms(view, region)?.into_iter().map(AsRef::as_ref);
+    Ok(closed.min_by_key(|contest: &&Contest| {
+        (Reverse(contest.poll_day), default_rank(contest.region(), &contest.kind), Reverse(contest.index))
+    }))
 }
 
 /// One entry of the contest selector.

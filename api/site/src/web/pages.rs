@@ -255,7 +255,7 @@ async fn search_results(pages: &Pages, text: String, address: IpAddr) -> Result<
         Outcome { view, found: None }
     };
     let is_indexing = has_query && outcome.found.is_none();
-    let mut page = search::page(&*outcome.view, text, outcome.found, (pages.conditions)());
+    let mut page = search::page(&*outcome.view, text, outcome.found, (pages.conditions)())?;
     page.frame = page.frame.by(outcome.view.organiser()?);
     Ok((Page::plain(Kind::Html, html(&page)?), is_indexing))
 }

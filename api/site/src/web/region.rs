@@ -144,7 +144,7 @@ pub(super) fn render(
         snippet: snippet(&view.site_url(), &region),
         withdrawn: amendments::withdrawn_stations(view, code)?,
         amendments: history(view, contest, code)?,
-        closed: closed::has_any(view)?.then_some("/tentang#sebelumnya"),
+        closed: closed::has_any(view).then_some("/tentang#sebelumnya"),
         region,
     }))
 }

@@ -11,7 +11,7 @@ use tally::organiser::Image;
 use tally::region::{RegionCode, StationCode};
 
 use super::frame::Conditions;
-use super::navigation::{default_contest, top};
+use super::navigation::{default_contest, latest_contest, top};
 use super::summary::Summary;
 use super::target::Target;
 use super::{about, anomalies, form, notice, picture, region, seats, sharing};
@@ -59,7 +59,7 @@ pub fn render(
             Some(contest) => region_page(view, &contest, region, conditions),
             None => Ok(None),
         },
-        Target::Station(station) => match default_contest(view, station.village()) {
+        Target::Station(station) => match latest_contest(view, station.village())? {
             Some(contest) => form_page(view, contest, station, conditions),
             None => Ok(None),
         },

@@ -4,13 +4,13 @@
 
 use api_contract::dto::search::{OptionResult, SearchPage as SearchResults, SearchResult};
 use api_reads::elections;
-use api_reads::ports::StateView;
+use api_reads::ports::{ReadError, StateView};
 use askama::Template;
 use tally::region::RegionCode;
 
 use super::frame::{Conditions, Frame};
 use super::labels;
-use super::navigation::default_contest;
+use super::navigation::latest_contest;
 
 #[derive(Template)]
 #[template(path = "search.html")]
@@ -37,34 +37,33 @@ pub(super) fn page(
     text: String,
     found: Option<SearchResults>,
     conditions: Conditions,
-) -> SearchPage {
+) -> Result<SearchPage, ReadError> {
     let has_query = !text.trim().is_empty();
     let is_indexing = found.is_none() && has_query;
     let line = |result: SearchResult| {
         let region = RegionCode::parse(&result.code);
-        let contest = region.map(|region| {
-            default_contest(view, region).map(|contest| elections::covering(view, contest, region))
-        });
-        let address = match contest {
+        let address = match region {
             None => format!("/tps/{}", result.code),
-            Some(Some(contest)) => format!("/{}/{}", contest.id, result.code),
-            Some(None) => "/".to_owned(),
+            Some(region) => latest_contest(view, region)?.map_or_else(
+                || "/".to_owned(),
+                |contest| format!("/{}/{}", elections::covering(view, contest, region).id, result.code),
+            ),
         };
         let mut names: Vec<String> = result.path.into_iter().skip(1).map(|step| step.name).collect();
         // Many stations have the same number, so put the village's name before the station's name.
         let village = names.pop_if(|_| region.is_none());
         names.reverse();
-        Line {
+        Ok(Line {
             kind: region.map_or("TPS", |region| labels::level(region.level())),
             path: names.join(", "),
             name: village
                 .map_or_else(|| result.name.clone(), |village| format!("{village}, {}", result.name)),
             code: result.code,
             address,
-        }
+        })
     };
-    let (lines, options) =
-        found.map(|found| (found.results.into_iter().map(line).collect(), found.options)).unwrap_or_default();
+    let (results, options) = found.map(|found| (found.results, found.options)).unwrap_or_default();
+    let lines = results.into_iter().map(line).collect::<Result<_, ReadError>>()?;
     let title = if has_query { format!("{text} \u{2013} Cari TPS") } else { "Cari TPS".to_owned() };
-    SearchPage { frame: Frame::new(title, conditions), text, has_query, is_indexing, lines, options }
+    Ok(SearchPage { frame: Frame::new(title, conditions), text, has_query, is_indexing, lines, options })
 }

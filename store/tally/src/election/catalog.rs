@@ -26,6 +26,7 @@ pub struct SumUnderflow;
 pub struct Catalog {
     elections: BTreeMap<ContestId, Election>,
     singles: Arc<BTreeMap<ContestId, Arc<Contest>>>,
+    closed: Arc<BTreeMap<ContestId, Arc<Contest>>>,
     version: u64,
 }
 
@@ -85,6 +86,11 @@ impl Catalog {
         contests
     }
 
+    /// The closed contests that were held in all or part of a region, sorted by identifier.
+    pub fn closed_in(&self, region: RegionCode) -> impl Iterator<Item = &Arc<Contest>> {
+        self.closed.values().filter(move |contest| contest.held_in(region))
+    }
+
     /// The contests in which a station takes part, sorted by identifier.
     pub fn contests_at(&self, station: StationCode) -> Vec<&Arc<Contest>> {
         let mut contests = self.contests_in(station.village());
@@ -103,6 +109,7 @@ impl Catalog {
         for contest in contests {
             self.version = self.version.max(contest.index).max(contest.status.index);
             if contest.status.retired {
+                Arc::make_mut(&mut self.closed).insert(contest.id, contest);
                 continue;
             }
             self.dissolve(contest.id);

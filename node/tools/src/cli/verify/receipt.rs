@@ -217,6 +217,10 @@ fn verdict(statement: &Statement, signers: Option<&[u64]>) -> Vec<String> {
     if statement.is_rehearsal() {
         lines
             .insert(0, text!("GLADI: ini bukan penghitungan resmi", "REHEARSAL: this is not the real count"));
+        lines.insert(1, text!(
+            "log gladi juga memuat kontes yang sudah ditutup; untuk kontes itu, simpan buktinya lagi pada hari pemungutan",
+            "a rehearsal's log also holds the closed contests; for those, save the proof again on the poll day"
+        ));
     }
     lines
 }
