@@ -81,11 +81,12 @@ fn add(
     let Some(((_, first), state)) = first.zip(UndoState::of(import, &history)) else { return Ok(()) };
     let is_closed = view.contest(&contest)?.is_none_or(|contest| contest.status.retired);
     let numbers = history.iter().rfind(|event| event.form.is_some()).unwrap_or(first);
-    let is_confirmed = confirmers(view, numbers)?.iter().any(|other| *other != import);
+    let others = confirmers(view, numbers)?.into_iter().filter(|other| *other != import);
+    let confirmed_by: Vec<String> = others.map(|other| other.to_string()).collect();
     let (status, event) = match state {
         UndoState::Undone(event) => (UndoStatus::Undone, event),
         UndoState::Changed(event) => (UndoStatus::Changed, event),
-        UndoState::Pending { .. } if is_confirmed => (UndoStatus::Confirmed, first),
+        UndoState::Pending { .. } if !confirmed_by.is_empty() => (UndoStatus::Confirmed, first),
         UndoState::Pending { .. } if is_closed => (UndoStatus::Closed, first),
         UndoState::Pending { .. } if is_withdrawn => (UndoStatus::Withdrawn, first),
         UndoState::Pending { .. } if !scope.covers(station) => (UndoStatus::Forbidden, first),
@@ -100,6 +101,7 @@ fn add(
         event: event.kind.name().to_owned(),
         role: event.role.name().to_owned(),
         index: event.index,
+        confirmed_by,
     });
     Ok(())
 }

@@ -1,5 +1,7 @@
 //! What stays of a practice form after its rehearsal.
 
+use alloc::vec::Vec;
+
 use crate::ids::ContestId;
 use crate::region::StationCode;
 use crate::station::Event;
@@ -12,6 +14,8 @@ pub struct RemovedForm {
     pub station: StationCode,
     /// The event that brought the numbers, with the flags, photos and kind of count that the form had at the end.
     pub event: Event,
-    /// The event by which a certifier held the form, if the hold was in force.
-    pub hold: Option<Event>,
+    /// Whether a rule held the form before `steps`.
+    pub held_by_rule: bool,
+    /// The reviews, holds, releases and certifications that gave the form its state, oldest first.
+    pub steps: Vec<Event>,
 }

@@ -24,7 +24,7 @@ pub(crate) fn of_row(row: &Row) -> u64 {
     let bytes = if let Row::Event(event) = row {
         return of_event(event);
     } else if let Row::Removed(form) = row {
-        return of_event(&form.event) + form.hold.as_ref().map_or(0, of_event);
+        return of_event(&form.event) + form.steps.iter().map(of_event).sum::<u64>();
     } else if let Row::Tally(tally) | Row::SetAside(tally) = row {
         form_bytes(&tally.form) + flags_bytes(&tally.flags)
     } else if let Row::Contest(contest) = row {

@@ -172,6 +172,18 @@ async fn undo_restores_corrected_forms_and_lets_officers_report_again() {
 }
 
 #[tokio::test]
+async fn undo_leaves_the_rows_that_the_right_file_has_too() {
+    let (cluster, stations) = (small_cluster().await, stations());
+    let wrong = import(&cluster, &table(&stations[..3], |_| [70, 70, 30]), &[]).await;
+    import(&cluster, &table(&stations[..2], |_| [70, 70, 30]), &[]).await;
+    let before = [current(&cluster, &stations[0]).await, current(&cluster, &stations[1]).await];
+    let summary = undo(&cluster, &wrong, &[]).await.json();
+    assert_eq!(counts(&summary), [3, 0, 1, 0]);
+    assert_eq!([current(&cluster, &stations[0]).await, current(&cluster, &stations[1]).await], before);
+    fsck(&cluster).await;
+}
+
+#[tokio::test]
 async fn undo_lists_the_forms_that_it_leaves_alone() {
     let (cluster, stations) = (small_cluster().await, stations());
     let admin = cluster.admin(0).await;

@@ -53,6 +53,9 @@ pub struct ImportedForm {
     pub role: String,
     /// Log index of this event.
     pub index: u64,
+    /// The later imports that brought the same numbers; omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub confirmed_by: Vec<String>,
 }
 
 /// Whether an import is undone at one form, or why it cannot be.

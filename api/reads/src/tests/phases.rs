@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
+use tally::account::Role;
 use tally::amendment::{Amendment, Obstacle, Subject};
 use tally::calendar::Day;
 use tally::command::{Command, FormStep, Principal, RegionDefinition, StationDefinition};
@@ -15,7 +16,7 @@ use tally::query::StateQueries as _;
 use tally::region::{RegionCode, StationCode};
 use tally::rules::RuleSet;
 use tally::sample::{self, ADMIN, Country, World, amend, region, station};
-use tally::station::Submission;
+use tally::station::{Submission, TallyState};
 
 use crate::closed::ContestView;
 use crate::fixture::ModelView;
@@ -371,6 +372,44 @@ fn corrected_poll_day_brings_back_the_real_forms_also_after_their_removal() {
         assert!(run.world.model.tally(run.contest(0).id, station(CODES[2])).unwrap().held_by_hand);
         assert_eq!(run.world.model.ledger().master_data.rehearsal, None);
     }
+}
+
+#[test]
+fn corrected_poll_day_brings_back_reviews_releases_and_certifications() {
+    let mut run = Run::new();
+    let reader = sample::account_definition("pembaca", Role::Reviewer, "0");
+    run.ask(ADMIN, Command::DefineAccounts(vec![reader]));
+    run.apply(Step::SetDay { contest: 0, days: 3 });
+    run.apply(Step::Wait { hours: 24 });
+    run.ask(Principal::System, sample::open_session(2, 2, "pembaca"));
+    let (id, reason) = (run.contest(0).id, || "sesuai".to_owned());
+    let review =
+        |first| FormStep::Review { revision: 1, form: sample::form(&[first, 40, 30], 2, 178 - first) };
+    let certify = FormStep::Certify { revision: 1, level: None, reason: reason() };
+    let [hold, release] = [
+        FormStep::Hold { revision: 1, reason: reason() },
+        FormStep::Release { revision: 1, reason: reason() },
+    ];
+    let steps = [vec![review(0), certify], vec![review(9)], vec![hold, release, review(2)]];
+    for (position, steps) in steps.into_iter().enumerate() {
+        run.apply(Step::Send { contest: 0, station: position });
+        for step in steps {
+            let by = if matches!(step, FormStep::Review { .. }) { sample::signed_in(2) } else { ADMIN };
+            let outcome = run.ask(by, step.on(id, station(CODES[position])));
+            assert!(matches!(outcome, Outcome::Tallied { .. }), "{outcome:?}");
+        }
+    }
+    let judged = |run: &Run| {
+        [0, 1, 2].map(|position| {
+            let tally = run.world.model.tally(id, station(CODES[position])).unwrap().clone();
+            (tally.state, tally.readings, tally.certified, tally.events)
+        })
+    };
+    let before = judged(&run);
+    let states = [TallyState::Certified, TallyState::Disputed, TallyState::Reviewed];
+    assert_eq!(before.clone().map(|(state, ..)| state), states);
+    run.apply(Step::SetDay { contest: 0, days: 0 });
+    assert_eq!((run.world.model.ledger().master_data.rehearsal, judged(&run)), (None, before));
 }
 
 #[test]

@@ -61,5 +61,11 @@ record! {
 }
 
 record! {
-    RemovedFormV1 for RemovedForm { contest: String, station: u64, event: EventV1, hold: Option<EventV1> }
+    RemovedFormV1 for RemovedForm {
+        contest: String,
+        station: u64,
+        event: EventV1,
+        held_by_rule: bool,
+        steps: Vec<EventV1>,
+    }
 }

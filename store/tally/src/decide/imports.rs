@@ -8,14 +8,15 @@ use alloc::vec::Vec;
 use crate::command::{Command, FormStep};
 use crate::form::Form;
 use crate::ids::ImportId;
-use crate::outcome::Refusal;
+use crate::outcome::{Outcome, Refusal};
 use crate::phases::PHASES_LEVEL;
 use crate::row::{Change, Row, RowKey};
 use crate::state::RowError;
 use crate::station::Event;
 
 use super::draft::{Case, Draft};
-use super::error::Stop;
+use super::error::{DecideError, Stop};
+use super::rights;
 
 /// A form remembers at most this many imports that confirmed it. A feed is imported again every few minutes.
 const CONFIRMERS_MAX: usize = 3;
@@ -57,6 +58,25 @@ fn agrees(sent: &Form, stored: &Form) -> bool {
         ]
         .iter()
         .all(|number| fits(number(sent), number(stored)))
+}
+
+/// Like [`confirm`], for a request that is answered with its stored `outcome`. An equal row has the same key in every import.
+pub(super) fn confirm_repeated(
+    case: &Case<'_>,
+    draft: &mut Draft,
+    command: &Command,
+    outcome: &Outcome,
+) -> Result<(), DecideError> {
+    let Some(import) = import_of(case) else { return Ok(()) };
+    let was_allowed =
+        matches!(outcome, Outcome::Tallied { .. } | Outcome::Refused(Refusal::StaleRevision { .. }));
+    let is_own =
+        case.rows.import_owner(import)?.is_none_or(|owner| *owner == case.header.principal.account());
+    match rights::authenticate(case, command) {
+        Ok(_) if was_allowed && is_own => Ok(confirm(case, draft, command)?),
+        Ok(_) | Err(Stop::Refused(_)) => Ok(()),
+        Err(Stop::Failed(error)) => Err(error),
+    }
 }
 
 /// Records that an import has brought the numbers that another import stored. `command` was refused for its revision.

@@ -2,7 +2,8 @@
 //!
 //! Order of checks: the entry's budget, feature level, idempotency key, session (401), existence (404), role and scope
 //! (403), revision (412), state (409), and last the form, rules and confirmations (422). A refused command changes only
-//! the log's latest timestamp and the idempotency record. A repeated request changes only that timestamp.
+//! the log's latest timestamp and the idempotency record. A repeated request changes only that timestamp. Either may also
+//! record that an import confirms a form.
 
 mod acceptance;
 mod allocate_node;
@@ -107,6 +108,7 @@ fn draft_decision(
         return Ok((draft, answer));
     }
     if let Some(answer) = request::known_answer(&case, item)? {
+        imports::confirm_repeated(&case, &mut draft, &item.command, &answer.outcome)?;
         return Ok((draft, answer));
     }
     let outcome = match dispatch(&case, &mut draft, &item.command) {

@@ -81,22 +81,25 @@ pub(super) fn decide(
         let acceptance = Acceptance { before, second, differences };
         return accept_reading(case, draft, &found, by, acceptance);
     }
-    let agrees = digest == before.digest;
-    let differences = if agrees { Vec::new() } else { differences(&before.form, form) };
+    let differences = if digest == before.digest { Vec::new() } else { differences(&before.form, form) };
+    let after = with_reading(before, Reading { account: by.id, form: form.clone(), digest });
+    let remarks = Remarks { reading: Some(form.clone()), differences, ..Remarks::default() };
+    let change = StateChange { kind: EventKind::Review, before, after, remarks };
+    Ok(restate(case, draft, seen.target, by, change)?)
+}
+
+/// The form after a reading that does not replace it.
+pub(super) fn with_reading(before: &Tally, reading: Reading) -> Tally {
     // If the form is already disputed, keep the reading that began the dispute. The dispute ends only when a later
     // reading equals either the kept reading or the stored form.
-    let reading = Reading { account: by.id, form: form.clone(), digest };
-    let readings = match (agrees, &before.readings) {
+    let readings = match (reading.digest == before.digest, &before.readings) {
         (true, _) => Readings::Agreed,
         (false, Readings::Differ(second)) => Readings::Differ(second.clone()),
         (false, Readings::One | Readings::Agreed) => Readings::Differ(reading.into()),
     };
-    let disputed = readings.differing().map(|second| self::differences(&before.form, &second.form));
+    let disputed = readings.differing().map(|second| differences(&before.form, &second.form));
     let flags = flags_with(&before.flags, disputed);
-    let after = Tally { readings, flags, ..before.clone() };
-    let remarks = Remarks { reading: Some(form.clone()), differences, ..Remarks::default() };
-    let change = StateChange { kind: EventKind::Review, before, after, remarks };
-    Ok(restate(case, draft, seen.target, by, change)?)
+    Tally { readings, flags, ..before.clone() }
 }
 
 /// Returns `flags` with the R18 flag set to `differences`, or removed if that is `None`.

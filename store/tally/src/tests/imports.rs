@@ -20,8 +20,8 @@ use crate::station::{
 
 use super::world::{
     ADMIN, ADMIN_OF_PROVINCE, AUDITOR, CERTIFIER, FIRST, FREE, HERE, OFFICER, READERS, STATIONS, World,
-    amend, at_level, certification_of, correction_of, hold_of, ppwp, release_of, report_of, review_of,
-    station, station_definition, whole,
+    amend, at_level, certification_of, correction_of, hold_of, ppwp, release_of, report_of, request,
+    review_of, station, station_definition, whole,
 };
 
 fn undo_of(code: &str, import: u8) -> Command {
@@ -67,6 +67,20 @@ fn undo_leaves_a_form_that_a_later_import_confirmed_until_that_is_undone() {
     world.accept(ADMIN, undo_of(HERE, 2));
     world.accept(ADMIN, undo_of(HERE, 1));
     assert!(is_missing(&world, HERE));
+}
+
+#[test]
+fn undo_leaves_a_form_that_a_later_import_repeated_with_the_same_key() {
+    let mut world = at_level(crate::LEVEL_NEWEST);
+    for (key, code) in [(1, FIRST), (2, HERE)] {
+        world.submit(importer(1), Some(request(key, key)), report_of(code, whole()));
+    }
+    assert!(world.submit(importer(1), Some(request(1, 1)), report_of(FIRST, whole())).replay);
+    assert!(world.submit(importer(2), Some(request(2, 2)), report_of(HERE, whole())).replay);
+    for code in [FIRST, HERE] {
+        world.accept(ADMIN, undo_of(code, 1));
+    }
+    assert!(is_missing(&world, FIRST) && !is_missing(&world, HERE));
 }
 
 #[test]

@@ -67,11 +67,6 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     let result = undo.run(&mut summary, &bar).await;
     bar.finish_and_clear();
     if summary.forms > 0 {
-        // Without `--corrections`, an equal row only repeats the earlier request, so the cluster cannot know of it.
-        output.warn(&text!(
-            "jika berkas yang benar sudah dimuat tanpa --corrections sebelum pembatalan, muat lagi sesudahnya: baris yang sama di kedua berkas ikut batal",
-            "if the right file was loaded without --corrections before the undo, load it again afterwards: rows that are equal in both files are undone too"
-        ));
         let mut value = json!(summary);
         value["import"] = json!(import.to_string());
         value["seconds"] = json!(begun.elapsed().as_secs_f64());
@@ -117,7 +112,11 @@ fn cause(form: &ImportedForm) -> String {
             "changed since the import ({event} by {role}, index {index})"
         ),
         UndoStatus::Confirmed => {
-            text!("impor yang lebih baru membawa angka yang sama", "a later import brought the same numbers")
+            let later = form.confirmed_by.join(", ");
+            text!(
+                "impor {later} membawa angka yang sama; jika itu juga keliru, batalkan dahulu, lalu ulangi perintah ini",
+                "import {later} brought the same numbers; if that is wrong too, undo it first and run this command again"
+            )
         }
         UndoStatus::Withdrawn => text!(
             "TPS ditarik; pulihkan dengan `rakit stations restore`",

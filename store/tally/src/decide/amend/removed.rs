@@ -5,23 +5,25 @@
 
 use alloc::vec::Vec;
 
+use crate::contest::Contest;
 use crate::decide::draft::{Case, Draft, ItemPosition};
 use crate::decide::error::{CommandResult, Contradiction, Stop};
+use crate::decide::review;
 use crate::decide::sums::SumsChange;
 use crate::decide::tallying::{Remarks, Step, Target, write};
 use crate::digest::form_digest;
-use crate::flag::{COUNTED_EARLY, Severity};
+use crate::flag::{COUNTED_EARLY, READINGS_DIFFER, Severity};
 use crate::neighbourhood::NeighbourForm;
 use crate::outcome::Outcome;
 use crate::phases::{PHASES_LEVEL, POLL_DAY_AGE_MS_MAX};
 use crate::removed::RemovedForm;
 use crate::row::{Row, RowKey};
-use crate::station::{Event, EventKind, Readings, Tally, TallyState, count_kind_of, photos_of};
+use crate::station::{Event, EventKind, Reading, Readings, Tally, TallyState, count_kind_of, photos_of};
 use crate::work::ITEM_WORK_MAX;
 
 use super::edit::{Edit, UNCHANGED};
 
-/// Only this many of a form's newest events are searched for its photos and its hold.
+/// Only this many of a form's newest events are searched for its photos and its steps.
 const EVENTS_MAX: u32 = 200;
 /// One command checks at most this many removed forms.
 const CHECKED_FORMS_MAX: u64 = 500;
@@ -48,14 +50,52 @@ pub(super) fn keep(edit: Edit<'_>, draft: &mut Draft, target: Target, tally: &Ta
         import: None,
         ..(*numbers).clone()
     };
-    let hold = history.iter().rfind(|event| tally.held_by_hand && event.kind == EventKind::Hold);
-    let hold = hold.map(|hold| Event { import: None, ..(*hold).clone() });
+    let steps = steps_of(&history, tally);
+    let was_released = steps.iter().any(|step| step.kind == EventKind::Release);
+    let held_by_rule =
+        tally.held_by_rule || was_released && tally.flags.iter().any(|flag| flag.severity == Severity::Hold);
     let phases = &mut draft.ledger.master_data.phases;
     let number = phases.removed;
     phases.removed = number.checked_add(1).ok_or(Contradiction::Overflow)?;
     phases.removed_last_at = phases.removed_last_at.max(event.at);
-    draft.put(RowKey::Removed(number), Row::Removed(RemovedForm { contest, station, event, hold }.into()));
+    let removed = RemovedForm { contest, station, event, held_by_rule, steps };
+    draft.put(RowKey::Removed(number), Row::Removed(removed.into()));
     Ok(())
+}
+
+/// The events that judged a form's last numbers. A hold that outlasted a correction comes first.
+fn steps_of(history: &[&Event], tally: &Tally) -> Vec<Event> {
+    use EventKind::{Certification, Hold, Release, Review};
+    let (earlier, later) =
+        history.split_at(history.iter().rposition(|event| event.form.is_some()).unwrap_or(0));
+    let is_hold = |event: &&&Event| event.kind == Hold;
+    let lasting = earlier
+        .iter()
+        .rfind(is_hold)
+        .filter(|_| tally.held_by_hand && !later.iter().any(|event| is_hold(&event)));
+    // If a rule holds the form at the end, an earlier release must not lift that hold.
+    let is_lifted = |kind| tally.held_by_rule && (kind == Release || kind == Hold && !tally.held_by_hand);
+    let judgements = later.iter().filter(|event| {
+        matches!(event.kind, Review | Hold | Release | Certification) && !is_lifted(event.kind)
+    });
+    lasting.into_iter().chain(judgements).map(|event| Event { import: None, ..(*event).clone() }).collect()
+}
+
+/// The form after one of its steps. `None` if the step has no effect, as for the release of an earlier revision's hold.
+fn after_step(before: &Tally, step: &Event, contest: &Contest) -> Option<Tally> {
+    let after = if let Some(reading) = &step.reading {
+        let digest = form_digest(reading, contest);
+        review::with_reading(before, Reading { account: step.account, form: (**reading).clone(), digest })
+    } else if step.kind == EventKind::Certification {
+        Tally { certified: step.level, ..before.clone() }
+    } else if step.kind == EventKind::Hold {
+        Tally { held_by_hand: true, ..before.clone() }
+    } else if before.state == TallyState::Held {
+        Tally { held_by_hand: false, held_by_rule: false, ..before.clone() }
+    } else {
+        return None;
+    };
+    Some(after.settled())
 }
 
 /// Checks a batch of removed forms, the newest first, so that a station's last form wins.
@@ -99,20 +139,20 @@ fn is_real(case: &Case<'_>, draft: &Draft, removed: &RemovedForm) -> Result<bool
     Ok(has_same_ballot && is_active && is_free && contest.held_at(*station))
 }
 
-/// Stores the form as the first report of its author, and holds it again if a certifier had.
+/// Stores the form as the first report of its author, and repeats its steps.
 fn store(case: &Case<'_>, draft: &mut Draft, removed: &RemovedForm) -> Result<(), Stop> {
-    let RemovedForm { contest, station, event, hold } = removed;
+    let RemovedForm { contest, station, event, held_by_rule, steps } = removed;
+    let ballot = case.rows.contest(*contest)?.ok_or(Contradiction::LastEvent)?;
     let target = Target { contest: *contest, station: *station };
     let form = event.form.clone().ok_or(Contradiction::LastEvent)?;
     let mut flags = event.flags.clone();
-    flags.retain(|flag| flag.rule != COUNTED_EARLY);
-    let leaf_index = draft.ledger.leaves;
-    draft.ledger.leaves = leaf_index.checked_add(1).ok_or(Contradiction::Overflow)?;
+    flags.retain(|flag| ![COUNTED_EARLY, READINGS_DIFFER].contains(&flag.rule));
+    draft.ledger.leaves = draft.ledger.leaves.checked_add(1).ok_or(Contradiction::Overflow)?;
     draft.change_sums(SumsChange::Neighbour(target, Some(NeighbourForm::of(*station, &form, &event.digest))));
     let reported = Tally {
         state: TallyState::Reported,
         held_by_hand: false,
-        held_by_rule: flags.iter().any(|flag| flag.severity == Severity::Hold),
+        held_by_rule: *held_by_rule && flags.iter().any(|flag| flag.severity == Severity::Hold),
         readings: Readings::One,
         certified: None,
         approval_pending: false,
@@ -126,29 +166,41 @@ fn store(case: &Case<'_>, draft: &mut Draft, removed: &RemovedForm) -> Result<()
         at: case.now,
     }
     .settled();
-    let mut repeat = |kind, event: &Event, before, after| {
-        let place = ItemPosition { item: draft.further_item(case.place)?, ..*case.place };
-        let by = case.rows.account(event.account)?.ok_or(Contradiction::LastEvent)?;
-        let remarks = Remarks {
-            confirm: event.confirm,
-            reason: event.reason.clone(),
-            attachments: event.attachments.clone(),
-            observed_at: event.observed_at,
-            count_kind: event.count_kind,
-            ..Remarks::default()
-        };
-        write(
-            &Case { place: &place, ..*case },
-            draft,
-            target,
-            Step { kind, by, before, after, leaf_index, remarks },
-        )?;
-        Ok::<_, Stop>(())
-    };
-    repeat(EventKind::Report, event, None, reported.clone())?;
-    if let Some(hold) = hold {
-        let held = Tally { held_by_hand: true, events: 1, ..reported.clone() }.settled();
-        repeat(EventKind::Hold, hold, Some(&reported), held)?;
+    repeat(case, draft, target, (EventKind::Report, event), None, reported.clone())?;
+    let mut before = Tally { events: 1, ..reported };
+    for step in steps {
+        let Some(after) = after_step(&before, step, ballot) else { continue };
+        repeat(case, draft, target, (step.kind, step), Some(&before), after.clone())?;
+        before = Tally { events: after.events + 1, ..after };
     }
+    Ok(())
+}
+
+/// Writes a removed event again, as one of this kind, for the revision that was accepted last.
+fn repeat(
+    case: &Case<'_>,
+    draft: &mut Draft,
+    target: Target,
+    (kind, event): (EventKind, &Event),
+    before: Option<&Tally>,
+    after: Tally,
+) -> Result<(), Stop> {
+    let place = ItemPosition { item: draft.further_item(case.place)?, ..*case.place };
+    let by = case.rows.account(event.account)?.ok_or(Contradiction::LastEvent)?;
+    let leaf_index = draft.ledger.leaves.checked_sub(1).ok_or(Contradiction::Overflow)?;
+    let is_review = kind == EventKind::Review;
+    let remarks = Remarks {
+        confirm: event.confirm,
+        reason: event.reason.clone(),
+        attachments: event.attachments.clone(),
+        observed_at: event.observed_at,
+        count_kind: event.count_kind,
+        reading: event.reading.as_deref().filter(|_| is_review).cloned(),
+        differences: if is_review { event.differences.clone() } else { Vec::new() },
+        level: event.level,
+        undo: None,
+    };
+    let step = Step { kind, by, before, after, leaf_index, remarks };
+    write(&Case { place: &place, ..*case }, draft, target, step)?;
     Ok(())
 }
