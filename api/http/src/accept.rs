@@ -9,7 +9,6 @@ use std::net::SocketAddr;
 
 use futures_util::future::BoxFuture;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 
 /// A bidirectional byte stream. `Any` lets the fast path recognise a cleartext socket and use `sendfile` on it.
 pub trait Stream: AsyncRead + AsyncWrite + Any + Send + Unpin {}
@@ -49,8 +48,11 @@ pub trait Accept: Send + Sync + 'static {
     }
 
     /// Sets up a connection. The caller cancels it after [`super::Limits::handshake_timeout`].
-    fn accept(&self, connection: TcpStream, remote: SocketAddr)
-    -> BoxFuture<'static, io::Result<HttpStream>>;
+    fn accept(
+        &self,
+        connection: BoxedStream,
+        remote: SocketAddr,
+    ) -> BoxFuture<'static, io::Result<HttpStream>>;
 }
 
 /// Cleartext HTTP/1.
@@ -64,14 +66,11 @@ impl Accept for Plain {
 
     fn accept(
         &self,
-        connection: TcpStream,
+        connection: BoxedStream,
         _remote: SocketAddr,
     ) -> BoxFuture<'static, io::Result<HttpStream>> {
-        let accepted = HttpStream {
-            stream: Box::new(connection),
-            protocol: Protocol::Http1,
-            peer: http::Extensions::new(),
-        };
+        let accepted =
+            HttpStream { stream: connection, protocol: Protocol::Http1, peer: http::Extensions::new() };
         Box::pin(std::future::ready(Ok(accepted)))
     }
 }

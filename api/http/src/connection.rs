@@ -24,9 +24,13 @@ use tower::Service;
 use super::body::{DiscardLimit, ResponseBody};
 use super::conditions::{IfMatch, has_one_valid_host};
 use super::handshakes::Handshakes;
+use super::movable::{MovableSocket, register_here};
 use super::ready::{self, FastPathExit};
 use super::stream::{Activity, TimeoutStream};
-use super::{Accept, BoxError, Counters, HttpStream, Limits, Protocol, Proxies, Ready, RequestBody};
+use super::{
+    Accept, BoxError, BoxedStream, ConnectionLane, Counters, HttpStream, Lane, Limits, Protocol, Proxies,
+    Ready, RequestBody,
+};
 use crate::address::{ClientAddress, RemoteAddress};
 
 /// During shutdown, how long a new connection may take to send its first request.
@@ -52,6 +56,7 @@ pub(super) async fn serve<S, B>(
     connection: TcpStream,
     remote: SocketAddr,
     shared: Arc<ListenerState<S>>,
+    lane: Option<ConnectionLane>,
     mut stopping: watch::Receiver<bool>,
 ) where
     S: Service<Request<RequestBody>, Response = Response<B>, Error = Infallible>,
@@ -63,18 +68,23 @@ pub(super) async fn serve<S, B>(
     if connection.set_nodelay(true).is_err() {
         return;
     }
-    let Some((client, accepted)) = establish(connection, remote, &shared).await else {
+    let Some((client, accepted)) = establish(connection, remote, &shared, lane.as_ref()).await else {
         shared.counters.handshake_failed();
         return;
     };
     let HttpStream { mut stream, protocol, mut peer } = accepted;
     if let Some(ready) = shared.ready.as_deref().filter(|_| protocol == Protocol::Http1) {
-        match ready::serve(stream, ready, &shared.limits, &shared.counters, &mut stopping).await {
+        match ready::serve(stream, ready, &shared.limits, &shared.counters, lane.as_ref(), &mut stopping)
+            .await
+        {
             FastPathExit::Ended => return,
             FastPathExit::Other(rewound) => stream = Box::new(rewound),
         }
     }
     peer.insert(RemoteAddress(remote));
+    if let Some(lane) = lane {
+        peer.insert(lane);
+    }
     let activity = Arc::new(Activity::default());
     let header_timeout = (protocol == Protocol::Http1).then_some(shared.limits.header_timeout);
     let write_timeout = shared.limits.write_timeout;
@@ -93,12 +103,18 @@ async fn establish<S>(
     mut connection: TcpStream,
     remote: SocketAddr,
     shared: &ListenerState<S>,
+    lane: Option<&ConnectionLane>,
 ) -> Option<(IpAddr, HttpStream)> {
+    let is_known = lane.is_some_and(|lane| lane.get() == Lane::Known);
+    if is_known {
+        connection = register_here(connection).ok()?;
+    }
     let limit = shared.limits.handshake_timeout;
     let client =
         timeout(limit, shared.proxies.read_client_address(&mut connection, remote)).await.ok()?.ok()?;
     let _place = match &shared.handshakes {
         None => None,
+        Some(_) if is_known => None,
         Some(handshakes) => {
             // Wait for the first byte, so that a silent client holds no handshake slot.
             let peeked = timeout(limit, connection.peek(&mut [0])).await.ok()?.ok()?;
@@ -110,6 +126,8 @@ async fn establish<S>(
             Some(timeout(limit, handshakes.enter(address)).await.ok()??)
         }
     };
+    let connection: BoxedStream =
+        if lane.is_some() { Box::new(MovableSocket::new(connection)) } else { Box::new(connection) };
     let accepted = timeout(limit, shared.accept.accept(connection, client)).await.ok()?.ok()?;
     Some((client.ip(), accepted))
 }

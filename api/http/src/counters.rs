@@ -28,7 +28,7 @@ pub struct ListenerCounters {
 pub struct Counts {
     pub open: u64,
     pub accepted: u64,
-    /// Connections closed immediately because the total or the per-address limit was reached.
+    /// Connections that were refused or evicted because the total or the per-address limit was reached.
     pub shed: u64,
     /// Connections that ended before HTTP started.
     pub handshakes_failed: u64,

@@ -6,7 +6,8 @@
 //!
 //! A connection passes through these modules:
 //!
-//! 1. `server` accepts it, within the total and per-address limits.
+//! 1. `server` accepts it, within the total and per-address limits. A listener with `lanes` makes space for it instead
+//!    (`eviction`), and moves it to other threads once it shows a session (`movable`).
 //! 2. `connection` reads the PROXY header (`proxies`) and runs the TLS handshake (`handshakes`, `accept`).
 //! 3. On HTTP/1, `ready` serves prepared responses if the listener has any. This is the fast path; the module explains
 //!    why it exists. It sends large bodies from memory with `sendfile` (`memfd`, `writing`).
@@ -20,9 +21,12 @@ mod body;
 mod conditions;
 mod connection;
 mod counters;
+mod eviction;
 mod handshakes;
+mod lanes;
 pub mod limits;
 mod memfd;
+mod movable;
 mod pacer;
 pub mod packing;
 mod per_address;
@@ -42,6 +46,7 @@ pub use accept::{Accept, BoxedStream, HttpStream, Plain, Protocol, Stream, TlsMa
 pub use address::RemoteAddress;
 pub use body::{BoxError, RequestBody, without_body};
 pub use counters::{Counters, Counts, ListenerCounters};
+pub use lanes::{ConnectionLane, Lane, Lanes, promote};
 pub use limits::{Limits, UploadLimits};
 pub use memfd::ReadyBody;
 pub use pacer::Pacer;
@@ -49,5 +54,5 @@ pub use per_address::{AddressCounters, Share};
 pub use prepared::{Ready, ReadyRequest};
 pub use proxies::Proxies;
 pub use server::Server;
-pub use tasks::supervise;
-pub use threads::{ThreadStart, on_threads};
+pub use tasks::{run_on, supervise};
+pub use threads::{ThreadStart, on_thread, on_threads};

@@ -106,6 +106,12 @@ impl Limits {
         }
     }
 
+    /// Defaults for a listener that serves readers and officers. It has the officers' timeouts, and the readers' small
+    /// buffers.
+    pub const fn origin() -> Self {
+        Self { buffer_bytes_max: Self::public().buffer_bytes_max, ..Self::officer() }
+    }
+
     /// Defaults for the ops listener, which serves a few operators who may upload master data.
     pub const fn ops() -> Self {
         Self {

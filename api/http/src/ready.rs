@@ -10,7 +10,7 @@
 
 use std::io;
 use std::pin::{Pin, pin};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use bytes::{Buf as _, BytesMut};
@@ -20,7 +20,7 @@ use tokio::time::{Instant, Sleep};
 
 use super::prepared::{BATCH_BYTES_MAX, ParseStep, Ready, parse};
 use super::writing::write;
-use super::{BoxedStream, Counters, Limits, ReadyBody};
+use super::{BoxedStream, ConnectionLane, Counters, Limits, ReadyBody};
 
 /// Buffer space reserved per read; enough for a browser's request.
 const READ_BYTES: usize = 2 * 1024;
@@ -40,6 +40,7 @@ pub(super) async fn serve(
     ready: &dyn Ready,
     limits: &Limits,
     counters: &Counters,
+    lane: Option<&ConnectionLane>,
     stopping: &mut watch::Receiver<bool>,
 ) -> FastPathExit {
     let mut io = IoBuffers::default();
@@ -47,7 +48,7 @@ pub(super) async fn serve(
     let stop = pin!(async { drop(stopping.wait_for(|stop| *stop).await) });
     let idle_part = limits.idle_timeout / IDLE_PARTS;
     let timer = pin!(tokio::time::sleep(idle_part));
-    let interrupts = Interrupts { timer, stop, stop_flag, armed: false };
+    let interrupts = Interrupts { timer, stop, stop_flag, armed: None };
     let header_timeout = limits.header_timeout;
     let mut timeouts = ReadTimeouts { interrupts, idle_part, header_timeout, idle_checks: 0, begun: None };
     // True until the first response.
@@ -56,6 +57,9 @@ pub(super) async fn serve(
         let (ending, body, answers) = io.answer(ready);
         if answers > 0 {
             counters.requests(answers);
+            if fresh && let Some(lane) = lane {
+                lane.mark_reader();
+            }
             if write(&mut stream, &io.out, body.as_ref(), limits.write_timeout).await.is_err() {
                 return FastPathExit::Ended;
             }
@@ -152,20 +156,21 @@ struct Interrupts<'s, S> {
     stop: Pin<&'s mut S>,
     /// Shows whether shutdown has started, without polling `stop`.
     stop_flag: watch::Receiver<bool>,
-    /// Whether `timer` and `stop` have both been polled, so that either one will wake this task when it fires.
-    armed: bool,
+    /// The waker with which `timer` and `stop` were both polled. A connection gets another when it changes threads.
+    armed: Option<Waker>,
 }
 
 impl<S: Future<Output = ()>> Interrupts<'_, S> {
     fn wake_at(&mut self, due: Instant) {
         self.timer.as_mut().reset(due);
-        self.armed = false;
+        self.armed = None;
     }
 
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<WakeReason> {
         // Check the timer and the shutdown flag on every poll. If one of them fires just as input arrives, the task is
         // woken only once for both events.
-        if self.armed && !self.timer.is_elapsed() && matches!(self.stop_flag.has_changed(), Ok(false)) {
+        let is_armed = self.armed.as_ref().is_some_and(|waker| waker.will_wake(context.waker()));
+        if is_armed && !self.timer.is_elapsed() && matches!(self.stop_flag.has_changed(), Ok(false)) {
             return Poll::Pending;
         }
         if self.timer.as_mut().poll(context).is_ready() {
@@ -176,7 +181,7 @@ impl<S: Future<Output = ()>> Interrupts<'_, S> {
         }
         // Once the task has used up its cooperative scheduling budget, tokio returns `Pending` without registering the
         // waker, and reschedules the task. In that case, the next call must poll `timer` and `stop` again.
-        self.armed = tokio::task::coop::has_budget_remaining();
+        self.armed = tokio::task::coop::has_budget_remaining().then(|| context.waker().clone());
         Poll::Pending
     }
 

@@ -1,9 +1,11 @@
-//! Restarts a server's background tasks after a panic.
+//! Runs a server's tasks: restarts them after a panic, and moves work to another runtime.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
+use tokio::runtime::Handle;
+use tokio::task::JoinSet;
 
 const RESTART_PAUSE: Duration = Duration::from_secs(1);
 
@@ -18,6 +20,17 @@ pub async fn supervise<S: Clone, F: Future<Output = ()>>(
         tracing::error!(task = name, "a background task panicked; restarting it");
         tokio::time::sleep(RESTART_PAUSE).await;
     }
+}
+
+/// Runs `work` on another runtime. Dropping the future cancels the work. Returns `None` if the work panicked, or if
+/// that runtime has stopped.
+pub async fn run_on<T: Send + 'static>(
+    runtime: &Handle,
+    work: impl Future<Output = T> + Send + 'static,
+) -> Option<T> {
+    let mut task = JoinSet::new();
+    task.spawn_on(work, runtime);
+    task.join_next().await?.ok()
 }
 
 #[cfg(test)]

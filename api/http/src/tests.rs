@@ -17,13 +17,14 @@ use tokio::sync::{Notify, oneshot};
 use tokio::task::JoinHandle;
 
 use super::{
-    Accept, Counters, HttpStream, Limits, Plain, Protocol, Ready, ReadyBody, ReadyRequest, RemoteAddress,
-    RequestBody, Server,
+    Accept, BoxedStream, Counters, HttpStream, Limits, Plain, Protocol, Ready, ReadyBody, ReadyRequest,
+    RemoteAddress, RequestBody, Server,
 };
 
 mod backpressure;
 mod handshakes;
 mod keep_alive;
+mod lanes;
 mod shares;
 mod stopping;
 mod unread_bodies;
@@ -254,7 +255,7 @@ struct FakeAlpn {
 impl Accept for FakeAlpn {
     fn accept(
         &self,
-        connection: TcpStream,
+        connection: BoxedStream,
         _remote: SocketAddr,
     ) -> BoxFuture<'static, io::Result<HttpStream>> {
         if !self.ends {
@@ -263,7 +264,7 @@ impl Accept for FakeAlpn {
                 std::future::pending().await
             });
         }
-        let stream = Box::new(connection);
+        let stream = connection;
         let peer = http::Extensions::new();
         Box::pin(async { Ok(HttpStream { stream, protocol: Protocol::Http2, peer }) })
     }

@@ -50,33 +50,39 @@ where
     let limits = Limits { connections_max: share, ..limits };
     let mut ends = Vec::with_capacity(sockets.len());
     for (number, socket) in (1_usize..).zip(sockets) {
-        let (sender, end) = oneshot::channel();
         let server = Server::new(socket, Arc::clone(&accept), limits)
             .with_ready(Arc::clone(&ready))
             .with_proxies(proxies.clone())
             .with_counters(Arc::clone(counters));
-        let (service, mut stop) = (service.clone(), stop.clone());
-        let thread = std::thread::Builder::new().name(format!("{}-{number}", start.name));
-        let started = thread.spawn(move || {
-            (start.begin)();
-            let runtime = Builder::new_current_thread()
-                .max_blocking_threads(BLOCKING_THREADS_MAX)
-                .thread_name("public-aside")
-                .on_thread_start(start.begin)
-                .enable_all()
-                .build();
-            let outcome = runtime.and_then(|runtime| {
-                let stopped = async move { drop(stop.wait_for(|stop| *stop).await) };
-                runtime.block_on(server.run(service, stopped))
-            });
-            // Ignore a failed send: the receiver is gone only when the node is exiting.
-            drop(sender.send(outcome));
-        });
-        if let Err(error) = started {
-            // Only log the error. The sender is dropped, so the caller's receiver reports the failure.
-            tracing::error!(%error, "cannot start a server thread");
-        }
-        ends.push(end);
+        let mut stop = stop.clone();
+        let stopped = async move { drop(stop.wait_for(|stop| *stop).await) };
+        ends.push(on_thread(start, number, server.run(service.clone(), stopped)));
     }
     ends
+}
+
+/// Runs `serving` on a new thread with its own runtime. Returns a receiver for the result.
+pub fn on_thread(
+    start: ThreadStart,
+    number: usize,
+    serving: impl Future<Output = io::Result<()>> + Send + 'static,
+) -> oneshot::Receiver<io::Result<()>> {
+    let (sender, end) = oneshot::channel();
+    let thread = std::thread::Builder::new().name(format!("{}-{number}", start.name));
+    let started = thread.spawn(move || {
+        (start.begin)();
+        let runtime = Builder::new_current_thread()
+            .max_blocking_threads(BLOCKING_THREADS_MAX)
+            .thread_name("public-aside")
+            .on_thread_start(start.begin)
+            .enable_all()
+            .build();
+        // Ignore a failed send: the receiver is gone only when the node is exiting.
+        drop(sender.send(runtime.and_then(|runtime| runtime.block_on(serving))));
+    });
+    if let Err(error) = started {
+        // Only log the error. The sender is dropped, so the caller's receiver reports the failure.
+        tracing::error!(%error, "cannot start a server thread");
+    }
+    end
 }

@@ -16,13 +16,13 @@ struct FakeHandshake {
 impl Accept for FakeHandshake {
     fn accept(
         &self,
-        mut connection: TcpStream,
+        mut connection: BoxedStream,
         _remote: SocketAddr,
     ) -> BoxFuture<'static, io::Result<HttpStream>> {
         self.begun.fetch_add(1, Ordering::Relaxed);
         Box::pin(async move {
             connection.read_exact(&mut [0; 2]).await?;
-            let (stream, peer) = (Box::new(connection), http::Extensions::new());
+            let (stream, peer) = (connection, http::Extensions::new());
             Ok(HttpStream { stream, protocol: Protocol::Http1, peer })
         })
     }

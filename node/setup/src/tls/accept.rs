@@ -6,9 +6,8 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use api_http::{Accept, HttpStream, Protocol, TlsMarker};
+use api_http::{Accept, BoxedStream, HttpStream, Protocol, TlsMarker};
 use futures_util::future::BoxFuture;
-use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 
 use super::identity::operator_account;
@@ -39,7 +38,7 @@ impl TlsAccept {
 impl Accept for TlsAccept {
     fn accept(
         &self,
-        connection: TcpStream,
+        connection: BoxedStream,
         _remote: SocketAddr,
     ) -> BoxFuture<'static, io::Result<HttpStream>> {
         let now = self.tls.now();
