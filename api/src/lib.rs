@@ -18,6 +18,7 @@ mod write_rate;
 use axum::Router;
 
 pub use routes::anonymous::OfficerService;
+pub use routes::origin::OriginService;
 pub use routes::{Api, ApiSettings};
 
 /// The JSON API and pages of the `public` listener. GET and HEAD only.

@@ -9,7 +9,7 @@ use super::health;
 #[derive(Clone, Copy)]
 pub(super) struct PacingExemption;
 
-fn is_below(path: &str, root: &str) -> bool {
+pub(super) fn is_below(path: &str, root: &str) -> bool {
     path.strip_prefix(root).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 

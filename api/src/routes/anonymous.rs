@@ -15,22 +15,19 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use axum::{BoxError, Router};
 use futures_util::future::BoxFuture;
-use tokio::task::JoinSet;
 use tower::Service;
 
 use super::access::{PacingExemption, is_public};
 use super::{Api, HandlerState, Listener, health, short_path};
 
 /// Runs a handler on the thread that serves the public pages. Dropping the future cancels the handler.
-async fn on_readers(api: &Api, handler: impl Future<Output = Response> + Send + 'static) -> Response {
+pub(super) async fn on_readers(
+    api: &Api,
+    handler: impl Future<Output = Response> + Send + 'static,
+) -> Response {
     let Some(readers) = &api.0.readers else { return handler.await };
-    let mut task = JoinSet::new();
-    task.spawn_on(handler, readers);
     // The task is cancelled if the thread for public pages has stopped. That happens when the node shuts down.
-    task.join_next()
-        .await
-        .and_then(Result::ok)
-        .unwrap_or_else(|| Problem::new(Code::Overloaded).into_response())
+    api_http::run_on(readers, handler).await.unwrap_or_else(|| Problem::new(Code::Overloaded).into_response())
 }
 
 /// Wraps the `officer` listener's router. Serves public pages on the readers' thread, and rate-limits responses.

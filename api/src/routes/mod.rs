@@ -39,6 +39,7 @@ mod meters;
 pub(crate) mod officer;
 pub(crate) mod ops;
 mod organiser;
+pub(crate) mod origin;
 mod own;
 mod own_credentials;
 mod params;

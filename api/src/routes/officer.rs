@@ -63,8 +63,10 @@ async fn authenticated(
         }
         Access::Anonymous | Access::Invitation => Ok(next.run(request).await),
         Access::SignIn => {
+            let extensions = request.extensions().clone();
             let mut response = next.run(request).await;
             if response.status().is_success() {
+                api_http::promote(&extensions);
                 // Exempt a successful sign-in from the rate limit for anonymous traffic, because officers may share
                 // their IP address with a client that floods the node.
                 response.extensions_mut().insert(access::PacingExemption);
@@ -96,6 +98,7 @@ pub(super) async fn with_session<F: Future<Output = Response>>(
     handler: impl FnOnce(Caller, Request) -> F,
 ) -> Result<Response, Problem> {
     let caller = auth::authenticate(state.ports().queries.as_ref(), request.headers()).await?;
+    api_http::promote(request.extensions());
     if caller.unseen {
         touch(state, &caller);
     }

@@ -37,6 +37,7 @@ impl FromRequestParts<BackOffice> for Visitor {
         let csrf = proof_of(&token);
         let client = transport::client(&desk.routes, &parts.extensions, Some(token));
         let account = client.me().await.map_err(Failure::from)?.value;
+        api_http::promote(&parts.extensions);
         bodies::charge_to(&parts.extensions, &account.username);
         let scope_name = scope_name(&client, &account.scope).await;
         let host = parts.headers.get(http::header::HOST).and_then(|host| host.to_str().ok());

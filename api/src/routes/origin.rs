@@ -1,0 +1,182 @@
+//! The `https` listener: the routes of `public` and `officer` under one origin.
+//!
+//! Invariant: a request reaches the officers' threads only on a connection with a session, or at a limited rate.
+//! Public pages never render there (P8 in `docs/start/promises.md`).
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use api_contract::error::{Code, Problem};
+use api_contract::routes::OfficerCall;
+use api_http::address::client_address;
+use api_http::{ConnectionLane, Lane, Pacer, Ready, ReadyBody, ReadyRequest, RequestBody, run_on};
+use api_site::publisher::Front;
+use axum::Router;
+use axum::body::{Body, HttpBody as _};
+use axum::http::header::{AUTHORIZATION, STRICT_TRANSPORT_SECURITY};
+use axum::http::{HeaderValue, Method, Request};
+use axum::response::{IntoResponse as _, Response};
+use futures_util::future::BoxFuture;
+use tokio::runtime::Handle;
+use tower::Service;
+
+use super::access::is_below;
+use super::anonymous::{OfficerService, on_readers};
+use super::{Api, RequestId, health, officer, public};
+
+/// One year. Subdomains are left out, because other services may use them.
+const HSTS: &str = "max-age=31536000";
+/// The paths that only officers' routes serve, although a request for them may have no token.
+const OFFICERS_PATHS: [&str; 4] = ["/entri", "/meja", "/lapor", "/api/v1/me"];
+
+/// Passes each request to the public routes or to the officers' routes.
+#[derive(Clone)]
+pub struct OriginService(Arc<Routes>);
+
+struct Routes {
+    api: Api,
+    public: Front<Router>,
+    officer: OfficerService,
+    officers_runtime: Handle,
+    /// Limit the rate of requests for the officers' routes on connections that have shown no session. Addresses with an
+    /// earlier session have their own queue.
+    known: Pacer,
+    unknown: Pacer,
+}
+
+impl OriginService {
+    pub fn new(api: &Api, officers_runtime: Handle) -> Self {
+        Self(Arc::new(Routes {
+            api: api.clone(),
+            public: Front::new(Arc::clone(&api.0.publisher), public::router(api)),
+            officer: OfficerService::new(api, officer::router(api)),
+            officers_runtime,
+            known: Pacer::default(),
+            unknown: Pacer::default(),
+        }))
+    }
+}
+
+fn is_for_officers(method: &Method, path: &str, has_token: bool) -> bool {
+    let is_public_method = match *method {
+        Method::GET | Method::HEAD => true,
+        // A CORS preflight never has a token.
+        Method::OPTIONS => path != OfficerCall::UploadAttachment.route().path,
+        _ => false,
+    };
+    has_token || !is_public_method || OFFICERS_PATHS.iter().any(|root| is_below(path, root))
+}
+
+impl Routes {
+    async fn answer(&self, request: Request<RequestBody>) -> Response {
+        let lane = request.extensions().get::<ConnectionLane>().cloned();
+        let path = request.uri().path();
+        let is_for_officers = if path == health::READY {
+            // The listener is ready if both kinds of routes are. The first that is not gives the answer.
+            self.api.0.ports.operations.ready_public().iter().all(|check| check.failure.is_none())
+        } else {
+            is_for_officers(request.method(), path, request.headers().contains_key(AUTHORIZATION))
+        };
+        if !is_for_officers && let Some(lane) = &lane {
+            lane.mark_reader();
+        }
+        let lane = lane.map_or(Lane::New, |lane| lane.get());
+        if is_for_officers {
+            self.for_officer(request, lane).await
+        } else {
+            self.for_reader(request, lane).await
+        }
+    }
+
+    async fn for_officer(&self, request: Request<RequestBody>, lane: Lane) -> Response {
+        let address = client_address(request.extensions());
+        match lane {
+            Lane::Priority => {}
+            Lane::Known => self.known.wait(address, 0).await,
+            Lane::New | Lane::Reader | Lane::Closed => self.unknown.wait(address, 0).await,
+        }
+        let mut routes = self.officer.clone();
+        let handler = async move { routes.call(request).await.into_response() };
+        // A handler may start tasks that all officers share, so it must never run on a readers' thread.
+        if Handle::current().id() == self.officers_runtime.id() {
+            return handler.await;
+        }
+        let response = run_on(&self.officers_runtime, handler).await;
+        response.unwrap_or_else(|| Problem::new(Code::Overloaded).respond(&RequestId::new().0))
+    }
+
+    async fn for_reader(&self, request: Request<RequestBody>, lane: Lane) -> Response {
+        let (address, mut routes) = (client_address(request.extensions()), self.public.clone());
+        let handler = async move {
+            let Ok(response) = routes.call(request).await;
+            response.map(Body::new)
+        };
+        if lane != Lane::Priority {
+            return handler.await;
+        }
+        let response = on_readers(&self.api, handler).await;
+        self.api.0.anonymous.wait(address, response.body().size_hint().lower()).await;
+        response
+    }
+}
+
+impl Service<Request<RequestBody>> for OriginService {
+    type Response = Response;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Response, Infallible>>;
+
+    fn poll_ready(&mut self, _context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request<RequestBody>) -> Self::Future {
+        let routes = Arc::clone(&self.0);
+        Box::pin(async move {
+            let mut response = routes.answer(request).await;
+            response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, HeaderValue::from_static(HSTS));
+            Ok(response)
+        })
+    }
+}
+
+impl Ready for OriginService {
+    fn answer(&self, request: &ReadyRequest<'_>, head: &mut Vec<u8>) -> Option<ReadyBody> {
+        if is_for_officers(&Method::GET, request.path, request.values("authorization").next().is_some()) {
+            return None;
+        }
+        let body = Ready::answer(&*self.0.api.0.publisher, request, head)?;
+        // Replace the empty line that ends the head.
+        head.truncate(head.len().saturating_sub(2));
+        for part in ["strict-transport-security: ", HSTS, "\r\n\r\n"] {
+            head.extend_from_slice(part.as_bytes());
+        }
+        Some(body)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn officers_get_writes_tokens_and_their_apps_and_readers_the_rest() {
+        let results = "/api/v1/results/ppwp/0";
+        for (method, path, has_token, expected) in [
+            (Method::GET, "/", false, false),
+            (Method::HEAD, results, false, false),
+            (Method::OPTIONS, results, false, false),
+            (Method::GET, "/mejaku/0", false, false),
+            (Method::GET, "/api/v1/attachments/ab", false, false),
+            (Method::GET, results, true, true),
+            (Method::POST, "/api/v1/session", false, true),
+            (Method::OPTIONS, "/api/v1/attachments", false, true),
+            (Method::GET, "/entri", false, true),
+            (Method::GET, "/meja/akun", false, true),
+            (Method::GET, "/lapor/1/ppwp", false, true),
+            (Method::GET, "/api/v1/me/stations", false, true),
+        ] {
+            assert_eq!(is_for_officers(&method, path, has_token), expected, "{method} {path}");
+        }
+    }
+}
