@@ -44,6 +44,7 @@ mod rpc;
 mod runtime;
 mod server;
 pub mod settings;
+mod shared;
 #[doc(hidden)]
 pub mod simulation;
 mod skew;

@@ -37,6 +37,7 @@ use crate::server::PeerServer;
 use crate::server::dispatch::Handlers;
 use crate::server::raft::RaftHandlers;
 use crate::server::snapshot::SnapshotReceiver;
+use crate::shared::SharedSecret;
 use crate::skew::ClockSkew;
 use crate::timekeeper::Timekeeper;
 use crate::watchdog::Watchdog;
@@ -83,6 +84,7 @@ pub(crate) struct Features<E: Engine> {
     pub(crate) proposals: Arc<Proposals<E>>,
     pub(crate) membership: Arc<Membership<E>>,
     pub(super) housekeeping: Arc<Housekeeping<E>>,
+    pub(crate) secret: Arc<SharedSecret<E>>,
     contact: Arc<LeaderContact>,
 }
 
@@ -137,6 +139,7 @@ impl<E: Engine> Features<E> {
         ));
         let housekeeping =
             Arc::new(Housekeeping::new(raft.clone(), node.clone(), transfers.clone(), applied_bytes));
+        let secret = Arc::new(SharedSecret::new(node.clone()));
 
         Self {
             raft,
@@ -157,6 +160,7 @@ impl<E: Engine> Features<E> {
             proposals,
             membership,
             housekeeping,
+            secret,
             contact,
         }
     }
@@ -176,6 +180,7 @@ impl<E: Engine> Features<E> {
             attachments: self.attachments.clone(),
             disk: self.disk.clone(),
             fitness: self.fitness.clone(),
+            secret: self.secret.clone(),
         };
         PeerServer::new(node.clone(), handlers)
     }

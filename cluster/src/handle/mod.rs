@@ -12,6 +12,7 @@ mod status;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use store::{Engine, Log, Machine, View};
 use tally::ids::{LogTime, NodeId};
 use tokio::sync::watch;
@@ -109,6 +110,16 @@ impl<E: Engine> Cluster<E> {
         identity: PeerIdentity,
     ) -> impl Future<Output = ()> + Send + 'static {
         self.inner.server.serve(io, identity)
+    }
+
+    /// Sets this node's copy of a secret that its peers may read. It stays in memory, and is never written to the log.
+    pub fn offer_secret(&self, copy: Bytes) {
+        self.features().secret.offer(copy);
+    }
+
+    /// The copies that peers have set with [`Self::offer_secret`]. Leaves out a peer that is silent for a second.
+    pub async fn secrets_of_peers(&self) -> Vec<Bytes> {
+        self.features().secret.copies_of_peers().await
     }
 
     /// Closes all peer connections, inbound and outbound. On reconnecting, both sides present their certificates again,

@@ -21,6 +21,7 @@ pub(crate) enum Route {
     Change,
     Points,
     Sums,
+    Secret,
     SnapshotOffer,
     SnapshotStream,
     SnapshotFinish,
@@ -31,7 +32,7 @@ pub(crate) enum Route {
 }
 
 impl Route {
-    const ALL: [Self; 20] = [
+    const ALL: [Self; 21] = [
         Self::Append,
         Self::Heartbeat,
         Self::Vote,
@@ -45,6 +46,7 @@ impl Route {
         Self::Change,
         Self::Points,
         Self::Sums,
+        Self::Secret,
         Self::SnapshotOffer,
         Self::SnapshotStream,
         Self::SnapshotFinish,
@@ -74,6 +76,7 @@ impl Route {
             Self::Change => "https://rakit/peer/1/change",
             Self::Points => "https://rakit/peer/1/points",
             Self::Sums => "https://rakit/peer/1/sums",
+            Self::Secret => "https://rakit/peer/1/secret",
             Self::SnapshotOffer => "https://rakit/peer/1/snapshot/offer",
             Self::SnapshotStream => "https://rakit/peer/1/snapshot/stream",
             Self::SnapshotFinish => "https://rakit/peer/1/snapshot/finish",

@@ -25,6 +25,7 @@ use crate::rpc::route::Route;
 use crate::rpc::wire;
 use crate::rpc::wire::query::Hello;
 use crate::runtime;
+use crate::shared::SharedSecret;
 use crate::space::DiskLevel;
 
 const REQUEST_DEADLINE: Duration = Duration::from_secs(10);
@@ -40,6 +41,7 @@ pub(crate) struct Handlers<E: Engine> {
     pub(crate) attachments: Arc<Attachments<E>>,
     pub(crate) disk: Arc<DiskMonitor<E>>,
     pub(crate) fitness: Arc<Fitness<E>>,
+    pub(crate) secret: Arc<SharedSecret<E>>,
 }
 
 impl<E: Engine> Handlers<E> {
@@ -84,6 +86,10 @@ impl<E: Engine> Handlers<E> {
             Route::Sums => {
                 let index = wire::points::SUMS_REQUEST.decode(read_frame(body).await?)?;
                 wire::points::SUMS_RESPONSE.encode(&self.equality.own_sums(index))
+            }
+            Route::Secret => {
+                wire::query::SECRET_REQUEST.decode(read_frame(body).await?)?;
+                wire::query::SECRET_RESPONSE.encode(&self.secret.copy_for(peer))
             }
             Route::SnapshotOffer => {
                 let manifest = wire::snapshot::OFFER.decode(read_frame(body).await?)?;

@@ -15,6 +15,7 @@ mod levels;
 mod members;
 mod network;
 mod rolled_back;
+mod shared;
 mod sites;
 mod snapshots;
 mod space;

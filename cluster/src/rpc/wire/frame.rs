@@ -86,6 +86,9 @@ kinds! {
     /// A leader notifies a peer that the peer has lost an acknowledged entry. The response contains the peer's last
     /// index.
     Fenced = 40,
+    /// Asks for the receiver's copy of the secret that the nodes share.
+    SecretRequest = 41,
+    SecretResponse = 42,
 }
 
 /// Encodes and decodes the frames of one kind, whose body is a `T`.

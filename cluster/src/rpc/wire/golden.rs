@@ -229,6 +229,10 @@ fn check_queries(golden: &mut Golden) {
     }
 
     golden.check("fenced", &query::FENCED, &9);
+
+    golden.check("secret-request", &query::SECRET_REQUEST, &());
+    golden.check("secret-response", &query::SECRET_RESPONSE, &Some(Bytes::from_static(b"{}")));
+    golden.check("secret-response-none", &query::SECRET_RESPONSE, &None);
 }
 
 fn check_forwarding(golden: &mut Golden) {
