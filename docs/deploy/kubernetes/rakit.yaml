@@ -221,11 +221,11 @@ spec:
               labelSelector:
                 matchLabels:
                   app.kubernetes.io/name: rakit
-      # One pod in each zone where possible. `set-sites` tells the cluster which zones they got.
+      # One pod in each zone; a pod waits rather than join another's zone. `set-sites` tells the cluster which zones they got.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
-          whenUnsatisfiable: ScheduleAnyway
+          whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: rakit
