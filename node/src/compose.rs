@@ -21,7 +21,7 @@ use node_setup::tls::accept::{Side, TlsAccept};
 use node_setup::tls::live::LiveTls;
 use store::{Pair, RocksEngine};
 use tokio::runtime::{Builder, Runtime};
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use tokio::task::{JoinError, JoinHandle};
 
 use crate::attachments::AttachmentStore;
@@ -29,6 +29,7 @@ use crate::duties;
 use crate::gateway::Gateway;
 use crate::listeners::{NodeSockets, serve_peers};
 use crate::peers::PeerDialer;
+use crate::public_name::{self, ConnectionShares};
 use crate::scratch::ScratchFolder;
 use crate::signer::Signer;
 use crate::telemetry::LogControl;
@@ -55,6 +56,8 @@ pub struct Runtimes {
     ops: Runtime,
     /// Runs the peer listener's TLS handshakes, so that unauthenticated clients cannot load Raft's threads.
     handshakes: Runtime,
+    /// Runs new connections to the `https` listener from addresses that had a session before.
+    known: Runtime,
     /// Runs the task that signs the vote totals. The totals are normally recomputed on a separate low-priority thread.
     /// When they are overdue, they are recomputed on this runtime instead.
     totals: Runtime,
@@ -102,6 +105,7 @@ impl Runtimes {
             officer: start("officer", officer, OFFICER_NICENESS)?,
             ops: start("ops", 1, OFFICER_NICENESS)?,
             handshakes: start("handshakes", 1, OFFICER_NICENESS)?,
+            known: start("known", 1, OFFICER_NICENESS)?,
             totals: start("totals", 1, 0)?,
             readers: start("readers", 1, PUBLIC_NICENESS)?,
             bucket: start("bucket", officer, PUBLIC_NICENESS)?,
@@ -122,6 +126,7 @@ impl Runtimes {
             self.publisher,
             self.totals,
             self.handshakes,
+            self.known,
             self.ops,
             self.officer,
             self.raft,
@@ -185,7 +190,8 @@ pub fn start(
     let cluster = started.map_err(|error| Failure::precondition(error.to_string()))?;
     let attachments =
         AttachmentStore::start(cluster.clone(), scratch.clone(), settings, runtimes.bucket.handle());
-    let gateway = Gateway::new(cluster.clone(), attachments, Arc::clone(tls), settings);
+    let acme = crate::acme::start(settings, &cluster, tls, runtimes.ops.handle())?;
+    let gateway = Gateway::new(cluster.clone(), attachments, Arc::clone(tls), settings).with_acme(acme);
     let (stopping, stop) = watch::channel(false);
     let (stopping_ops, stop_ops) = watch::channel(false);
     let (stopping_peers, stop_peers) = watch::channel(false);
@@ -223,7 +229,7 @@ pub fn start(
         ops_is_local,
         stop,
     };
-    let (api, servers) = listeners.serve(bound.public, bound.officer, runtimes);
+    let (api, servers) = listeners.serve(bound.public, bound.officer, runtimes)?;
     let calls = if ops_is_local { api::ops_router_on_loopback(&api) } else { api::ops_router(&api) };
     let ops = runtimes.ops.spawn(listeners.ops(bound.ops, &api).run(calls, stopped(stop_ops)));
     Ok(RunningNode { cluster, gateway, stopping, api, servers, stopping_ops, ops, stopping_peers, peers })
@@ -247,7 +253,7 @@ impl Listeners<'_> {
         public: Vec<TcpListener>,
         officer: Option<TcpListener>,
         runtimes: &Runtimes,
-    ) -> (api::Api, Vec<ListenerTask>) {
+    ) -> Result<(api::Api, Vec<ListenerTask>), Failure> {
         let gateway = Arc::new(self.gateway.clone());
         let ports = Ports {
             queries: gateway.clone(),
@@ -285,8 +291,9 @@ impl Listeners<'_> {
         runtimes.ops.spawn(supervise("console history", (api.clone(), files), |(api, files)| {
             api.keep_history(files)
         }));
-        let limits = &self.settings.limits;
-        let limited = self.limited(Limits::public(), limits.public_connections);
+        let serves_name = officer.is_some() && self.settings.listeners.https.address.is_some();
+        let shares = ConnectionShares::of(&self.settings.limits, serves_name);
+        let limited = self.limited(Limits::public(), shares.public);
         let routes = api::public_router(&api);
         let front = Front::new(Arc::clone(&publisher), routes);
         let start = ThreadStart { name: "public", begin: || nice(PUBLIC_NICENESS) };
@@ -304,20 +311,37 @@ impl Listeners<'_> {
         let trusted_proxies = self.settings.listeners.officer.as_ref().map(proxies).unwrap_or_default();
         let officer = officer.map(|officer| {
             let accept: Arc<dyn Accept> = Arc::new(TlsAccept::new(Arc::clone(self.tls), Side::Officers));
-            let limited = self.limited(Limits::officer(), limits.officer_connections);
+            let limited = self.limited(Limits::officer(), shares.officer);
             let server = Server::new(officer, accept, limited)
                 .with_proxies(trusted_proxies)
                 .with_counters(counters.officer);
             let routes = api::OfficerService::new(&api, api::officer_router(&api));
             runtimes.officer.spawn(server.run(routes, stopped(self.stop.clone())))
         });
-        let public = public.into_iter().map(|end| {
-            let ended = || io::Error::other("a public listener thread ended without a result");
-            runtimes.officer.spawn(async move { end.await.unwrap_or_else(|_| Err(ended())) })
+        let https = if serves_name { self.public_name(&api, start, runtimes)? } else { Vec::new() };
+        let threads =
+            public.into_iter().map(|end| ("public", end)).chain(https.into_iter().map(|end| ("https", end)));
+        let threads = threads.map(|(name, end)| {
+            let ended = || io::Error::other("a listener's thread ended without a result");
+            (name, runtimes.officer.spawn(async move { end.await.unwrap_or_else(|_| Err(ended())) }))
         });
-        let public = public.map(|serving| ("public", serving));
         let officer = officer.map(|serving| ("officer", serving));
-        (api, public.chain(officer).collect())
+        Ok((api, threads.chain(officer).collect()))
+    }
+
+    fn public_name(
+        &self,
+        api: &api::Api,
+        public: ThreadStart,
+        runtimes: &Runtimes,
+    ) -> Result<Vec<oneshot::Receiver<io::Result<()>>>, Failure> {
+        let threads = public_name::Threads {
+            readers: ThreadStart { name: "https", ..public },
+            officers: runtimes.officer.handle().clone(),
+            known: runtimes.known.handle().clone(),
+            gate: runtimes.ops.handle().clone(),
+        };
+        public_name::serve(self.settings, self.tls, self.gateway, api, threads, &self.stop)
     }
 
     fn ops(&self, ops: TcpListener, api: &api::Api) -> Server {

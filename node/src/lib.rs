@@ -2,6 +2,7 @@
 //!
 //! Invariant: this crate defines no counting rule and no storage format of the replicated data.
 
+mod acme;
 pub mod attachments;
 pub mod compose;
 mod data;
@@ -15,6 +16,7 @@ pub mod listeners;
 pub mod panics;
 mod peers;
 pub mod process;
+mod public_name;
 pub mod scanner;
 pub mod scratch;
 mod serve;

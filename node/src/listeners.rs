@@ -1,4 +1,4 @@
-//! The listeners of a node. An edge has three; other nodes have four.
+//! The listeners of a node. An edge has three; other nodes have four, and may have two more for the public name.
 //!
 //! Invariant: all sockets are bound before anything else is changed, so a port that is already in use causes only an
 //! error message.
@@ -68,6 +68,12 @@ impl NodeSockets {
             ops: own("ops", listeners.ops.address)?,
         };
         inherited.end()?;
+        // Only test these ports. They must refuse browsers until the node serves.
+        for (name, listener) in [("https", listeners.https), ("http", listeners.http)] {
+            if let Some(address) = listener.address.filter(|_| !edge) {
+                drop(waiter.until(|| bind(name, address))?);
+            }
+        }
         Ok(bound)
     }
 
@@ -83,7 +89,7 @@ fn is_local(address: io::Result<SocketAddr>) -> bool {
     address.is_ok_and(|address| address.ip().is_loopback())
 }
 
-fn open(address: SocketAddr, shared: bool) -> io::Result<TcpListener> {
+pub(crate) fn open(address: SocketAddr, shared: bool) -> io::Result<TcpListener> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
     // Let a restarted node bind the port at once, without waiting for its old connections to time out.
     socket.set_reuse_address(true)?;
@@ -120,6 +126,12 @@ fn unusable(name: &str, address: SocketAddr, error: &io::Error) -> Obstacle {
         return Obstacle::Lasting(Failure::precondition(text!(
             "{address} ({name}) belum menjadi alamat mesin ini; periksa jaringan atau listeners.{name}.address",
             "{address} ({name}) is not an address of this machine yet; check the network or listeners.{name}.address"
+        )));
+    }
+    if error.kind() == io::ErrorKind::PermissionDenied {
+        return Obstacle::Final(Failure::precondition(text!(
+            "{address} ({name}) tidak boleh dibuka pengguna ini; beri layanannya CAP_NET_BIND_SERVICE (https.conf), atau ganti listeners.{name}.address",
+            "this user may not open {address} ({name}); give the service CAP_NET_BIND_SERVICE (https.conf), or change listeners.{name}.address"
         )));
     }
     Obstacle::Final(Failure::precondition(text!(

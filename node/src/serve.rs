@@ -92,6 +92,11 @@ fn start(
              certificate of a voter"
         );
     }
+    if name.edge && (settings.listeners.https.address.is_some() || settings.acme.directory.is_some()) {
+        tracing::warn!(
+            "this node is an edge and takes no forms: listeners.https, listeners.http and acme are not used"
+        );
+    }
     let running = supervisor::starting(|| {
         if bound.officer.is_some() {
             settings.attachments.upload_origin().into_iter().for_each(api_site::web::entry::upload_to);

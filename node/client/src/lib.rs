@@ -9,6 +9,7 @@ pub mod download;
 pub mod operator;
 pub mod output;
 pub mod password;
+pub mod public_name;
 pub mod table_file;
 pub mod target;
 #[cfg(feature = "bucket")]

@@ -4,6 +4,7 @@
 //! Proxies from the environment are ignored, because they do not know a cluster's addresses.
 
 use std::io::ErrorKind;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
@@ -56,8 +57,21 @@ impl HttpTransport {
         Self::with_tls(tls::client_config_of(authority)?)
     }
 
+    /// A transport that reaches the host `name` only at `address`.
+    pub(crate) fn pinned(
+        tls: rustls::ClientConfig,
+        name: &str,
+        address: SocketAddr,
+    ) -> Result<Self, Failure> {
+        Self::build(reqwest::Client::builder().resolve(name, address), tls)
+    }
+
     fn with_tls(tls: rustls::ClientConfig) -> Result<Self, Failure> {
-        let client = reqwest::Client::builder()
+        Self::build(reqwest::Client::builder(), tls)
+    }
+
+    fn build(builder: reqwest::ClientBuilder, tls: rustls::ClientConfig) -> Result<Self, Failure> {
+        let client = builder
             .tls_backend_preconfigured(tls)
             .connect_timeout(CONNECT_MAX)
             .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)

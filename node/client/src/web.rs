@@ -42,7 +42,10 @@ pub fn transport(url: &str, ca: Option<&Path>) -> Result<HttpTransport, Failure>
             "{url}: not a URL; write it like https://hasil.example"
         )));
     }
-    let system = SYSTEM_AUTHORITIES.into_iter().map(Path::new).find(|file| file.exists());
-    let ca = ca.or(system.filter(|_| url.starts_with("https://")));
+    let ca = ca.or(system_authorities().filter(|_| url.starts_with("https://")));
     Ok(HttpTransport::new(ca)?.with_body_max(BODY_BYTES_MAX))
+}
+
+pub(crate) fn system_authorities() -> Option<&'static Path> {
+    SYSTEM_AUTHORITIES.into_iter().map(Path::new).find(|file| file.exists())
 }

@@ -16,7 +16,7 @@ use crate::ca::{self, Authority};
 use crate::durable::{self, Access};
 use crate::failure::Failure;
 use crate::founding::{Administrator, Founding, FoundingMember};
-use crate::settings::{Listener, Listeners, Node, Peer, ProxiedListener, Settings, Tls};
+use crate::settings::{Listener, Listeners, NameListener, Node, Peer, ProxiedListener, Settings, Tls};
 use crate::tls::identity::NodeName;
 use crate::{file_system, sites, text};
 use tally::ids::NodeId;
@@ -254,6 +254,11 @@ impl Blueprint {
         let public_url = self.proxy_url().cloned().map_or_else(|| self.own_public_url(place), Ok)?;
         let officer_url = format!("https://{shown}:{officer}");
         let node = Node { name: String::new(), data: PathBuf::from("data") };
+        // Only one node of a machine can have the ports of the public name.
+        let of_name = |model: Option<NameListener>| {
+            let old = model.and_then(|model| model.address).filter(|_| self.hosts.len() > 1 || place == 0);
+            old.map(|old| address(any, old.port())).transpose().map(|address| NameListener { address })
+        };
         let listeners = Listeners {
             public: fronted(address(any, public)?, public_url, listeners.map(|model| &model.public)),
             officer: Some(fronted(
@@ -267,6 +272,8 @@ impl Blueprint {
                 overrides: String::new(),
             },
             ops: Listener { address: address("127.0.0.1", ops)?, url: format!("http://127.0.0.1:{ops}") },
+            https: of_name(listeners.map(|model| model.https))?,
+            http: of_name(listeners.map(|model| model.http))?,
         };
         let tls = Tls {
             ca: file(ca::AUTHORITY_CERTIFICATE),

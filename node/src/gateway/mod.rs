@@ -34,6 +34,7 @@ use tally::query::StateQueries as _;
 use tokio::sync::watch;
 use view::NodeView;
 
+use crate::acme::Replica;
 use crate::attachments::AttachmentStore;
 use crate::process::Process;
 use crate::scanner::Clamd;
@@ -50,6 +51,7 @@ pub struct Gateway {
     offers: Arc<Offers>,
     backup_progress: Arc<BackupProgress>,
     tls: Arc<LiveTls>,
+    acme: Option<Arc<Replica>>,
     /// This node's public URL, without a trailing slash.
     public_url: Arc<str>,
     /// Identifies this run of the process.
@@ -85,6 +87,7 @@ impl Gateway {
             offers: Arc::default(),
             backup_progress: Arc::new(BackupProgress::open(&settings.node.data)),
             tls,
+            acme: None,
             public_url: settings.listeners.public.url.trim_end_matches('/').into(),
             run: uuid::Uuid::new_v4().simple().to_string().into(),
             rollout: Arc::default(),
@@ -95,6 +98,15 @@ impl Gateway {
             maps_leaders: settings.site.leader_map,
             is_demo: Arc::default(),
         }
+    }
+
+    /// Makes this gateway report the state of the certificate from an ACME authority.
+    pub(crate) fn with_acme(self, acme: Option<Arc<Replica>>) -> Self {
+        Self { acme, ..self }
+    }
+
+    pub(crate) fn acme(&self) -> Option<Arc<Replica>> {
+        self.acme.clone()
     }
 
     /// The virus scanner, whose failures this gateway reports.

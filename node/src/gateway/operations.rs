@@ -55,6 +55,8 @@ impl Gateway {
             snapshot_failing: self.cluster.is_snapshot_failing(),
             backup_lag_ms: self.backup_lag_ms(),
             backup_age_ms: self.backup_age_ms(),
+            certificate_missing: self.acme.as_ref().is_some_and(|acme| !acme.has_valid_certificate()),
+            renewal_failure: self.acme.as_ref().and_then(|acme| acme.failure()),
             pages_failing: self
                 .publisher
                 .get()

@@ -39,6 +39,12 @@ impl Gateway {
         lines.collect::<BTreeMap<_, _>>().into_iter().unzip()
     }
 
+    /// The name of the first failed check of the public and officer listeners.
+    pub(crate) fn failed_check(&self) -> Option<&'static str> {
+        let mut checks = self.public_checks().into_iter().chain(self.officer_checks());
+        checks.find(|check| check.failure.is_some()).map(|check| check.name)
+    }
+
     fn not_draining(&self) -> HealthCheck {
         let draining = self.cluster.is_draining();
         Self::check("draining", !draining, texts::node_draining)

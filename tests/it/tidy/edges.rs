@@ -164,6 +164,7 @@ const FENCES: &[(&str, &[&str])] = &[
     ("rustls", &["node-client", "node-setup", "rakit", "tests", "kit"]),
     ("tokio-rustls", &["node-setup", "tests"]),
     ("rcgen", &["node-setup"]),
+    ("instant-acme", &["rakit"]),
 ];
 
 /// The libraries that `tally` may use. None adds a clock, randomness or hash order: `indexmap` iterates in insertion

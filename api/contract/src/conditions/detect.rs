@@ -89,6 +89,7 @@ fn of_cluster(cluster: &Cluster) -> Vec<Condition> {
         (signals.attachments_unscanned > 0).then(|| list::unscanned(signals.attachments_unscanned)),
         (releases.len() > 1).then(|| list::releases(releases.join(", "))),
         halted.map(|reason| list::rollout_halted().because(reason)),
+        signals.renewal_failure.map(|cause| list::renewal_fails().because(&cause)),
         signals.rehearsal.then(list::rehearsal),
         // A node without a majority cannot tell which voters are down.
         sites::Survival::of(cluster).risk().filter(|_| has_majority(cluster)),
@@ -142,6 +143,7 @@ fn of_own_node(cluster: &Cluster) -> Vec<Condition> {
     let (step_ms, ahead_ms) = (signals.clock_step_ms, signals.log_time_ahead_ms);
     let deviation_ms = signals.clock_deviation_ms.map_or(0, |ms| ms.saturating_sub(step_ms));
     let others = [
+        signals.certificate_missing.then(|| list::no_certificate(id)),
         cluster.log_key_damaged.then(|| list::log_key(id)),
         signals.bucket_failure.map(|cause| list::bucket(id).because(&cause)),
         signals.scanner_failure.map(|cause| list::scanner(id).because(&cause)),

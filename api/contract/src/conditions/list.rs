@@ -141,6 +141,12 @@ conditions! {
     CertificateExpires: "certificate", Warning, Open, "CertificateEndsSoon", certificate_expires(node, name, days):
         "sertifikat `{name}` simpul {node} berakhir dalam {days} hari; ganti dengan `rakit ca issue`",
         "certificate `{name}` of node {node} ends in {days} days; replace it with `rakit ca issue`";
+    NoCertificate: "no-certificate", Fault, Open, "ConditionCritical", no_certificate(node):
+        "simpul {node} tidak punya sertifikat yang berlaku untuk nama publik, jadi peramban tidak dapat membuka situs di sana; periksa DNS, porta 80, dan `acme.directory` (docs/operating/public-name.md)",
+        "node {node} has no valid certificate for the public name, so browsers cannot open the site there; check DNS, port 80 and `acme.directory` (docs/operating/public-name.md)";
+    RenewalFails: "renewal", Warning, Open, "ConditionWarning", renewal_fails():
+        "sertifikat nama publik gagal diperoleh atau diperpanjang; periksa DNS, porta 80, dan `acme.directory` (docs/operating/public-name.md)",
+        "the certificate of the public name could not be issued or renewed; check DNS, port 80 and `acme.directory` (docs/operating/public-name.md)";
     LogKey: "log-key", Fault, Member, "ConditionWarning", log_key(node):
         "log.key simpul {node} rusak, jadi ia tidak dapat menandatangani; jalankan `rakit node replace-key {node}`",
         "log.key of node {node} is damaged, so it cannot sign; run `rakit node replace-key {node}`";

@@ -98,6 +98,10 @@ pub struct Signals {
     pub backup_lag_ms: Option<u64>,
     /// Age of the last full backup that was taken from this node, in milliseconds. Null if none since its start.
     pub backup_age_ms: Option<u64>,
+    /// Whether this node expects a certificate from an ACME authority, and has no valid one.
+    pub certificate_missing: bool,
+    /// Why the cluster could not get or renew that certificate.
+    pub renewal_failure: Option<String>,
     /// Cached public pages whose last rendering failed.
     pub pages_failing: u64,
     /// Panics since the process started.

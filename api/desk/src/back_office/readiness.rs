@@ -24,6 +24,7 @@ pub(super) async fn section(visitor: &Visitor) -> Result<Option<(Section, bool)>
         answers: std::slice::from_ref(&facts),
         conditions: &conditions::of(&facts.cluster),
         probe: readiness::Probe::Browser { host: visitor.host.clone() },
+        addresses: &[],
         language: LANGUAGE,
     });
     let (state, sentence) = readiness::verdict(&checks, LANGUAGE);

@@ -6,7 +6,7 @@ use crate::text;
 
 /// Every settings key, in file order. A key's environment variable is `RAKIT_` followed by the key in upper case, with
 /// each `.` replaced by `_`.
-pub const KEYS: [&str; 59] = [
+pub const KEYS: [&str; 63] = [
     "node.name",
     "node.data",
     "listeners.public.address",
@@ -22,6 +22,8 @@ pub const KEYS: [&str; 59] = [
     "listeners.peer.overrides",
     "listeners.ops.address",
     "listeners.ops.url",
+    "listeners.https.address",
+    "listeners.http.address",
     "tls.ca",
     "tls.peer_certificate",
     "tls.peer_key",
@@ -32,6 +34,8 @@ pub const KEYS: [&str; 59] = [
     "tls.common_url",
     "tls.common_certificate",
     "tls.common_key",
+    "acme.directory",
+    "acme.ca",
     "timers.profile",
     "limits.public_connections",
     "limits.officer_connections",

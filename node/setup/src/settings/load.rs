@@ -82,6 +82,7 @@ pub fn load(path: &Path, flags: &[String]) -> Result<Settings, Failure> {
     .chain(&mut settings.tls.crl)
     .chain(&mut settings.tls.common_certificate)
     .chain(&mut settings.tls.common_key)
+    .chain(&mut settings.acme.ca)
     .chain(&mut settings.bucket.ca)
     .chain(&mut settings.bucket.credentials_file)
     {
@@ -210,6 +211,7 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
         )));
     }
     check_common_name(settings, name)?;
+    super::public_name::check(settings, name)?;
     check_upload_url(settings, name)?;
     let limits = &settings.limits;
     let of_address = limits.of_address();
@@ -280,9 +282,7 @@ fn check_common_name(settings: &Settings, name: &str) -> Result<(), Failure> {
             "{name}: tls.common_url must look like https://petugas.example, without a path"
         )));
     }
-    let named = tls
-        .common_name()
-        .is_some_and(|host| !host.starts_with('[') && host.parse::<std::net::IpAddr>().is_err());
+    let named = tls.common_dns_name().is_some();
     if tls.common_certificate.is_some() != tls.common_key.is_some() || (tls.common_key.is_some() && !named) {
         return Err(Failure::usage(text!(
             "{name}: tls.common_certificate perlu tls.common_key, dan tls.common_url dengan nama, bukan alamat IP",
@@ -290,7 +290,8 @@ fn check_common_name(settings: &Settings, name: &str) -> Result<(), Failure> {
         )));
     }
     let own = settings.listeners.officer_url().parse::<http::Uri>().ok();
-    if tls.common_key.is_some() && own.as_ref().and_then(http::Uri::host) == tls.common_name().as_deref() {
+    let has_certificate = tls.common_key.is_some() || settings.acme.directory.is_some();
+    if has_certificate && own.as_ref().and_then(http::Uri::host) == tls.common_name().as_deref() {
         return Err(Failure::usage(text!(
             "{name}: listeners.officer.url harus memakai nama simpul ini sendiri, bukan nama di tls.common_url",
             "{name}: listeners.officer.url must use this node's own name, not the one in tls.common_url"

@@ -79,17 +79,47 @@ fn every_setting_can_be_overridden() {
     let content = content
         + "[attachments]\nupload_url = 'https://foto.example'\n"
         + "[bucket]\nurl = 's3://foto'\nendpoint = 'https://s3.example'\nca = 'a'\ncredentials_file = 'b'\n";
-    let settings = parse(&content, "rakit.toml", &limits).expect("valid");
-    let mut found = Vec::new();
-    let values = Value::try_from(settings).expect("serialises");
-    leaves("", &values, &mut found);
-    let overridden = parse(&content, "rakit.toml", &found).expect("each value has its key's type");
-    assert_eq!(Value::try_from(overridden).expect("serialises"), values);
-    let mut found: Vec<String> = found.into_iter().map(|change| change.key).collect();
-    let mut known: Vec<String> = KEYS.iter().map(|key| (*key).to_owned()).collect();
-    found.sort();
-    known.sort();
-    assert_eq!(found, known);
+    // A certificate from files excludes one from an authority.
+    let with_acme = content.replace("common_certificate = 'a'\ncommon_key = 'b'", "")
+        + "[listeners.https]\naddress = '[::]:443'\n[listeners.http]\naddress = '[::]:80'\n"
+        + "[acme]\ndirectory = 'https://acme.example/directory'\nca = 'a'\n";
+    let mut keys = std::collections::BTreeSet::new();
+    for content in [content, with_acme] {
+        let settings = parse(&content, "rakit.toml", &limits).expect("valid");
+        let mut found = Vec::new();
+        let values = Value::try_from(settings).expect("serialises");
+        leaves("", &values, &mut found);
+        let overridden = parse(&content, "rakit.toml", &found).expect("each value has its key's type");
+        assert_eq!(Value::try_from(overridden).expect("serialises"), values);
+        keys.extend(found.into_iter().map(|change| change.key));
+    }
+    let mut known = KEYS.to_vec();
+    known.sort_unstable();
+    assert_eq!(Vec::from_iter(keys), known);
+}
+
+#[test]
+fn incomplete_settings_of_the_public_name_are_refused_with_the_missing_key() {
+    let url = changed("tls.common_url", "https://hasil.example");
+    let (https, http) =
+        (changed("listeners.https.address", "[::]:443"), changed("listeners.http.address", "[::]:80"));
+    let acme = changed("acme.directory", "https://acme.example/directory");
+    let (chain, key) = (changed("tls.common_certificate", "a"), changed("tls.common_key", "b"));
+    let owned = |changes: &[&Override]| changes.iter().copied().cloned().collect::<Vec<_>>();
+    for valid in [&[&url, &https, &http, &acme][..], &[&url, &https, &chain, &key], &[&url, &acme]] {
+        parse(WHOLE, "rakit.toml", &owned(valid)).expect("valid");
+    }
+    for (changes, advice) in [
+        (&[&https, &http, &acme][..], "need tls.common_url"),
+        (&[&changed("tls.common_url", "https://10.0.0.5"), &acme], "not an IP address"),
+        (&[&url, &https], "set acme.directory or tls.common_certificate"),
+        (&[&url, &http], "set listeners.https.address"),
+        (&[&url, &https, &acme], "set listeners.http.address"),
+        (&[&url, &acme, &chain, &key], "remove one of them"),
+        (&[&url, &changed("acme.directory", "letsencrypt")], "acme.directory must look like"),
+    ] {
+        assert!(refusal(WHOLE, &owned(changes)).contains(advice), "{advice}");
+    }
 }
 
 #[test]

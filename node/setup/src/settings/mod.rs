@@ -7,6 +7,7 @@ mod bucket;
 mod keys;
 mod load;
 pub mod log_filter;
+mod public_name;
 pub mod scanner_address;
 mod sections;
 mod write;
@@ -17,6 +18,6 @@ pub use keys::{KEYS, misspelt_variables};
 pub(crate) use load::bucket_from;
 pub use load::{Override, load, parse};
 pub use sections::{
-    Attachments, Limits, Listener, Listeners, Log, Node, Peer, ProxiedListener, Scanner, Scrub, Settings,
-    Site, Sms, Telemetry, Timers, Tls,
+    Acme, Attachments, Limits, Listener, Listeners, Log, NameListener, Node, Peer, ProxiedListener, Scanner,
+    Scrub, Settings, Site, Sms, Telemetry, Timers, Tls,
 };

@@ -18,6 +18,8 @@ pub struct Settings {
     pub listeners: Listeners,
     pub tls: Tls,
     #[serde(default)]
+    pub acme: Acme,
+    #[serde(default)]
     pub timers: Timers,
     #[serde(default)]
     pub limits: Limits,
@@ -61,6 +63,12 @@ pub struct Listeners {
     pub peer: Peer,
     /// The listener for operators, on loopback or over mutual TLS.
     pub ops: Listener,
+    /// Serves readers and officers under `tls.common_url`. An edge does not open it.
+    #[serde(default)]
+    pub https: NameListener,
+    /// Redirects to `tls.common_url`, and answers ACME challenges. An edge does not open it.
+    #[serde(default)]
+    pub http: NameListener,
 }
 
 impl Listeners {
@@ -169,6 +177,32 @@ impl Tls {
     pub fn common_name(&self) -> Option<String> {
         Some(self.common_url.as_ref()?.parse::<http::Uri>().ok()?.host()?.to_owned())
     }
+
+    /// The host of `common_url`, unless it is an IP address.
+    pub fn common_dns_name(&self) -> Option<String> {
+        self.common_name().filter(|host| !host.starts_with('[') && host.parse::<std::net::IpAddr>().is_err())
+    }
+}
+
+/// A listener of the public name. Its URL is `tls.common_url`.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct NameListener {
+    /// Without it, the listener stays closed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub address: Option<SocketAddr>,
+}
+
+/// The authority that issues the certificate of `tls.common_url`.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Acme {
+    /// The URL of the authority's ACME directory. Without it, the node asks no authority.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub directory: Option<String>,
+    /// The authority of the directory's own TLS certificate, PEM. Without it, those of the system.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ca: Option<PathBuf>,
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]

@@ -23,12 +23,13 @@ fn remove(table: &mut Table, key: &str) {
 impl Settings {
     /// Builds settings from the required sections. All other sections get their defaults.
     pub fn with_defaults(node: Node, listeners: Listeners, tls: Tls) -> Self {
-        let (timers, limits, log, scrub, attachments, scanner, sms, site, bucket, telemetry) =
+        let (acme, timers, limits, log, scrub, attachments, scanner, sms, site, bucket, telemetry) =
             Default::default();
         Self {
             node,
             listeners,
             tls,
+            acme,
             timers,
             limits,
             log,

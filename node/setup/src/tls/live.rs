@@ -11,6 +11,8 @@ use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tally::units;
 
+use super::issued::IssuedCertificate;
+use super::sni::IssuedSlot;
 use super::validity::Validity;
 use super::{NodeTls, certificate_error, certificates};
 use crate::failure::Failure;
@@ -23,6 +25,7 @@ pub const POLL_INTERVAL: Duration = Duration::from_secs(5);
 pub struct LiveTls {
     files: settings::Tls,
     current: ArcSwap<NodeTls>,
+    issued: IssuedSlot,
     /// Hash of the files at the last check, even if that check refused them.
     checked_hash: Mutex<[u8; 32]>,
 }
@@ -31,8 +34,19 @@ impl LiveTls {
     /// Reads and checks the files of `[tls]`.
     pub fn load(files: &settings::Tls) -> Result<Arc<Self>, Failure> {
         let checked_hash = Mutex::new(hash(files));
-        let current = ArcSwap::from_pointee(NodeTls::load(files)?);
-        Ok(Arc::new(Self { files: files.clone(), current, checked_hash }))
+        let issued = IssuedSlot::default();
+        let current = ArcSwap::from_pointee(NodeTls::load_with(files, Arc::clone(&issued))?);
+        Ok(Arc::new(Self { files: files.clone(), current, issued, checked_hash }))
+    }
+
+    /// Presents this certificate for the public name on all new connections.
+    pub fn use_issued(&self, certificate: &IssuedCertificate) {
+        self.issued.store(Some(Arc::clone(&certificate.pair)));
+    }
+
+    /// Whether the node has a certificate for the public name. It may have expired.
+    pub fn has_common_certificate(&self) -> bool {
+        self.files.common_certificate.is_some() || self.issued.load().is_some()
     }
 
     /// The active configuration.
@@ -50,7 +64,7 @@ impl LiveTls {
             }
             *checked_hash = found;
         }
-        let fresh = NodeTls::load(&self.files)?;
+        let fresh = NodeTls::load_with(&self.files, Arc::clone(&self.issued))?;
         // Skip the date check if the peer certificate's validity period is unchanged. That way a node with an expired
         // certificate can still load a new CA.
         let same_peer = fresh.peer_validity == self.now().peer_validity;

@@ -7,6 +7,7 @@ pub mod accept;
 pub mod dial;
 pub mod faults;
 pub mod identity;
+pub mod issued;
 pub mod live;
 mod sni;
 pub mod validity;
@@ -71,6 +72,11 @@ impl NodeTls {
     /// signed by that authority and name a node of its cluster. Every key must fit its certificate. Expiry is not
     /// checked, so a node with expired certificates still serves plain HTTP pages.
     pub fn load(files: &settings::Tls) -> Result<Self, Failure> {
+        Self::load_with(files, Arc::default())
+    }
+
+    /// Like [`Self::load`]. Without `tls.common_certificate`, the public name gets the current value of `issued`.
+    fn load_with(files: &settings::Tls, issued: sni::IssuedSlot) -> Result<Self, Failure> {
         let authority = certificates(&files.ca)?;
         let cluster = authority
             .first()
@@ -122,7 +128,7 @@ impl NodeTls {
             .with_protocol_versions(COMPATIBLE)
             .map_err(config_error(&files.server_certificate))?
             .with_no_client_auth()
-            .with_cert_resolver(Arc::new(sni::SniResolver::load(files, &mut ends)?));
+            .with_cert_resolver(Arc::new(sni::SniResolver::load(files, issued, &mut ends)?));
         officer.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
         let mut operators = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(MODERN)

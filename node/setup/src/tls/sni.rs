@@ -6,6 +6,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use arc_swap::ArcSwapOption;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 
@@ -13,11 +14,15 @@ use super::{CertificateEnd, certificate_error, certificates, config_error, cover
 use crate::failure::Failure;
 use crate::{settings, text};
 
+/// Holds the newest certificate from an ACME authority.
+pub(super) type IssuedSlot = Arc<ArcSwapOption<CertifiedKey>>;
+
 #[derive(Debug)]
 pub(super) struct SniResolver {
     own: Arc<CertifiedKey>,
-    /// The certificate that all nodes share, and its host name.
-    common: Option<(Arc<CertifiedKey>, String)>,
+    /// The certificate that all nodes share, from files or from an ACME authority.
+    common: IssuedSlot,
+    common_name: String,
 }
 
 fn certified(certificate: &Path, private_key: &Path) -> Result<Arc<CertifiedKey>, Failure> {
@@ -28,13 +33,18 @@ fn certified(certificate: &Path, private_key: &Path) -> Result<Arc<CertifiedKey>
 impl SniResolver {
     /// Loads this node's certificate, and the optional one that all nodes share. Adds the shared one's expiry to
     /// `ends`.
-    pub(super) fn load(files: &settings::Tls, ends: &mut Vec<CertificateEnd>) -> Result<Self, Failure> {
+    pub(super) fn load(
+        files: &settings::Tls,
+        issued: IssuedSlot,
+        ends: &mut Vec<CertificateEnd>,
+    ) -> Result<Self, Failure> {
         let own = certified(&files.server_certificate, &files.server_key)?;
+        let name = files.common_name().unwrap_or_default();
         let Some((path, private_key)) = files.common_certificate.as_ref().zip(files.common_key.as_ref())
         else {
-            return Ok(Self { own, common: None });
+            return Ok(Self { own, common: issued, common_name: name });
         };
-        let (pair, name) = (certified(path, private_key)?, files.common_name().unwrap_or_default());
+        let pair = certified(path, private_key)?;
         if !covers(&pair.cert, &name) {
             let fault = text!(
                 "tidak berlaku untuk {name}, nama di tls.common_url; minta sertifikat untuk nama itu",
@@ -43,16 +53,17 @@ impl SniResolver {
             return Err(certificate_error(path, &fault));
         }
         ends.push(expiry("common", path, &pair.cert)?);
-        Ok(Self { own, common: Some((pair, name)) })
+        Ok(Self { own, common: Arc::new(Some(pair).into()), common_name: name })
     }
 }
 
 impl ResolvesServerCert for SniResolver {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        let common = self.common.as_ref().zip(hello.server_name()).filter(|((pair, name), asked)| {
+        let common = self.common.load_full().zip(hello.server_name()).filter(|(pair, asked)| {
             // If both a shared wildcard and the node's certificate cover the requested name, use the node's.
-            asked.eq_ignore_ascii_case(name) || (covers(&pair.cert, asked) && !covers(&self.own.cert, asked))
+            asked.eq_ignore_ascii_case(&self.common_name)
+                || (covers(&pair.cert, asked) && !covers(&self.own.cert, asked))
         });
-        Some(Arc::clone(common.map_or(&self.own, |((pair, _), _)| pair)))
+        Some(common.map_or_else(|| Arc::clone(&self.own), |(pair, _)| pair))
     }
 }

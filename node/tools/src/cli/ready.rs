@@ -1,19 +1,17 @@
 //! `rakit ready`: whether this installation can hold the election, with one line for each check.
 
-use std::path::PathBuf;
+use std::net::SocketAddr;
 use std::time::Duration;
 
-use api_contract::client::{Call, Transport as _};
+use api_contract::client::{Call, TransportError};
 use api_contract::conditions::address_fault;
-use api_contract::conditions::readiness::{self, Check, Evidence, Probe, State};
+use api_contract::conditions::readiness::{self, AddressProbe, Check, Evidence, Probe, State};
 use api_contract::dto::readiness::Readiness;
 use api_contract::dto::status::Status;
 use api_contract::routes::{OfficerCall, PublicCall};
-use bytes::Bytes;
 use node_client::operator::{Operator, OperatorClient, block_on};
 use node_client::output::Output;
-use node_client::transport::HttpTransport;
-use node_client::web;
+use node_client::public_name::PublicName;
 use node_setup::failure::Failure;
 use node_setup::messages::language;
 use node_setup::text;
@@ -89,50 +87,57 @@ async fn check(operator: &Operator) -> Result<Vec<Check>, Failure> {
     }
     let newest = &newest;
     let conditions = poller.poll().await.conditions();
-    let probe = probe(newest).await?;
+    let (probe, addresses) = probe(newest).await?;
     Ok(readiness::checks(&Evidence {
         newest,
         answers: &answers,
         conditions: &conditions,
         probe,
+        addresses: &addresses,
         language: language(),
     }))
 }
 
-/// Opens the officers' address as a phone does: with the system's authorities, or those in `SSL_CERT_FILE`.
-async fn probe(facts: &Readiness) -> Result<Probe, Failure> {
+/// Opens the officers' URL at each address of its name, as a phone does.
+async fn probe(facts: &Readiness) -> Result<(Probe, Vec<AddressProbe>), Failure> {
     let url = facts.officers_url().trim_end_matches('/');
     if address_fault(url, language()).is_some() {
-        return Ok(Probe::NotTried);
+        return Ok((Probe::NotTried, Vec::new()));
     }
-    let authorities = std::env::var_os("SSL_CERT_FILE").filter(|file| !file.is_empty()).map(PathBuf::from);
-    let transport = web::transport(url, authorities.as_deref())?;
-    let app = match get(&transport, url, "/entri/").await {
-        Ok(app) => app,
-        Err(failed) => return Ok(failed),
+    let name = PublicName::new(url, ANSWER_MAX)?;
+    let addresses = match name.addresses().await {
+        Ok(addresses) => addresses,
+        Err(error) => return Ok((Probe::Failed(error.to_string()), Vec::new())),
     };
-    if !app.status().is_success() || !String::from_utf8_lossy(app.body()).contains("/entri/") {
-        return Ok(Probe::Failed(format!("/entri/: HTTP {}", app.status().as_u16())));
-    }
-    // The officers' listener wants a token for the status, so only a name that also serves readers shows its cluster.
-    let status = get(&transport, url, PublicCall::GetStatus.route().path).await.ok();
-    let status = status.and_then(|answer| serde_json::from_slice::<Status>(answer.body()).ok());
-    if status.is_some_and(|status| status.cluster != facts.cluster.cluster) {
-        return Ok(Probe::Failed(text!("klaster lain yang menjawab", "another cluster answers")));
-    }
-    Ok(Probe::Trusted)
+    let visit = async |address: SocketAddr| {
+        let (probe, node) = match open_app(&name, address, facts).await {
+            Ok(node) => (Probe::Trusted, node),
+            Err(error) if error.permanent => (Probe::Untrusted, None),
+            Err(error) => {
+                (Probe::Failed(error.text.trim_start_matches(url).trim_start_matches(": ").to_owned()), None)
+            }
+        };
+        AddressProbe { address: address.ip(), probe, node }
+    };
+    let probes = futures_util::future::join_all(addresses.into_iter().map(visit)).await;
+    Ok((Probe::of_name(&probes), probes))
 }
 
-async fn get(transport: &HttpTransport, url: &str, path: &str) -> Result<http::Response<Bytes>, Probe> {
-    let request = http::Request::get(format!("{url}{path}")).body(Bytes::new());
-    let request = request.map_err(|error| Probe::Failed(error.to_string()))?;
-    match tokio::time::timeout(ANSWER_MAX, transport.send(url, request)).await {
-        Ok(Ok(answer)) => Ok(answer),
-        // Only a refused certificate is a permanent error.
-        Ok(Err(error)) if error.permanent => Err(Probe::Untrusted),
-        Ok(Err(error)) => {
-            Err(Probe::Failed(error.text.trim_start_matches(url).trim_start_matches(": ").to_owned()))
-        }
-        Err(_) => Err(Probe::Failed(text!("tidak ada jawaban pada waktunya", "no answer in time"))),
+/// Checks that this cluster's entry app answers at an address. Returns the node that served it, if the response says.
+async fn open_app(
+    name: &PublicName,
+    address: SocketAddr,
+    facts: &Readiness,
+) -> Result<Option<u64>, TransportError> {
+    let app = name.get(address, "/entri/").await?;
+    if !app.status().is_success() || !String::from_utf8_lossy(app.body()).contains("/entri/") {
+        return Err(TransportError::new(format!("/entri/: HTTP {}", app.status().as_u16())));
     }
+    // The officers' listener wants a token for the status, so only a name that also serves readers shows its cluster.
+    let status = name.get(address, PublicCall::GetStatus.route().path).await.ok();
+    let status = status.and_then(|answer| serde_json::from_slice::<Status>(answer.body()).ok());
+    if status.is_some_and(|status| status.cluster != facts.cluster.cluster) {
+        return Err(TransportError::new(text!("klaster lain yang menjawab", "another cluster answers")));
+    }
+    Ok(app.headers().get("rakit-node").and_then(|node| node.to_str().ok()?.parse().ok()))
 }

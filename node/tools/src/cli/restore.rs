@@ -212,7 +212,7 @@ fn settings_line(model: Option<&settings::Settings>) -> String {
             "all settings have their defaults, also proxies, limits and SMS numbers; --settings FILE takes over the old ones\n"
         );
     };
-    let files = model.tls.common_certificate.iter().chain(&model.tls.common_key);
+    let files = model.tls.common_certificate.iter().chain(&model.tls.common_key).chain(&model.acme.ca);
     let files =
         files.chain(&model.bucket.ca).chain(&model.bucket.credentials_file).map(|path| path.display());
     files.map(|file| text!("salin {file} ke setiap simpul\n", "copy {file} to each node\n")).collect()

@@ -57,6 +57,26 @@ pub enum Probe {
     Failed(String),
 }
 
+/// What happened at one address of the officers' name.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct AddressProbe {
+    pub address: std::net::IpAddr,
+    pub probe: Probe,
+    /// The node that served the entry app there.
+    pub node: Option<u64>,
+}
+
+impl Probe {
+    /// The result for a name. A browser fails over from an address that does not answer, but not from a refused
+    /// certificate.
+    pub fn of_name(addresses: &[AddressProbe]) -> Self {
+        let probes = || addresses.iter().map(|address| &address.probe);
+        let mut decisive = [Self::Untrusted, Self::Trusted].into_iter();
+        let found = decisive.find(|wanted| probes().any(|probe| probe == wanted));
+        found.or_else(|| probes().next().cloned()).unwrap_or(Self::NotTried)
+    }
+}
+
 #[derive(Clone, Debug)]
 pub struct Evidence<'a> {
     /// The answer that counts for the replicated state: that of the node with the highest index.
@@ -65,6 +85,8 @@ pub struct Evidence<'a> {
     pub answers: &'a [Readiness],
     pub conditions: &'a [Condition],
     pub probe: Probe,
+    /// Each address of the officers' name; empty if they were not tried.
+    pub addresses: &'a [AddressProbe],
     pub language: Language,
 }
 

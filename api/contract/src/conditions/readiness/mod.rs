@@ -12,7 +12,7 @@ mod tests;
 
 use texts::{Language, text};
 
-pub use evidence::{Evidence, Probe, State};
+pub use evidence::{AddressProbe, Evidence, Probe, State};
 
 /// One line of the readiness check.
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -16,6 +16,8 @@ const SITE_RISKS: &[Kind] = &[Kind::SiteHasMajority, Kind::SiteHasHalf, Kind::Si
 const SHOWN_ELSEWHERE: &[Kind] = &[
     Kind::CertificateExpired,
     Kind::CertificateExpires,
+    Kind::NoCertificate,
+    Kind::RenewalFails,
     Kind::Scanner,
     Kind::NoScanner,
     Kind::Rehearsal,
@@ -83,6 +85,13 @@ pub(super) fn survival(evidence: &Evidence<'_>) -> Finding {
             "{together} dari {all} anggota penuh ada di satu mesin; beri setiap simpul mesinnya sendiri (`rakit node replace`)",
             "{together} of {all} voters are on one machine; give each node its own (`rakit node replace`)"
         )
+    } else if let Some(node) = only_serving_node(evidence) {
+        let url = evidence.newest.officers_url();
+        text!(
+            language,
+            "di {url} hanya simpul {node} yang menjawab, jadi situs mati bersama mesinnya, kecuali ada penyeimbang beban atau alamat mengambang; beri nama itu alamat setiap mesin (docs/operating/public-name.md)",
+            "only node {node} answered at {url}, so the site fails with its machine, unless a balancer or floating address takes over; give the name an address for each machine (docs/operating/public-name.md)"
+        )
     } else {
         let text = text!(
             language,
@@ -92,6 +101,12 @@ pub(super) fn survival(evidence: &Evidence<'_>) -> Finding {
         return evidence.of_kinds(State::Warning, SITE_RISKS).unwrap_or((State::Ok, text));
     };
     (State::Warning, risk)
+}
+
+/// The node that answered at all working addresses of the officers' name, if it was one and the same.
+fn only_serving_node(evidence: &Evidence<'_>) -> Option<u64> {
+    let mut nodes = evidence.addresses.iter().filter_map(|address| address.node);
+    nodes.next().filter(|first| nodes.all(|node| node == *first))
 }
 
 pub(super) fn health(evidence: &Evidence<'_>) -> Finding {

@@ -17,6 +17,9 @@ pub(super) fn address(evidence: &Evidence<'_>) -> Finding {
         |answer: &&Readiness| answer.cluster.own().is_some_and(|own| own.role != NodeRole::Edge);
     let mut others = evidence.answers.iter().filter(serves_officers);
     let differing = others.find(|answer| answer.common_url != evidence.newest.common_url);
+    if let Some(fault) = failing_addresses(evidence).filter(|_| evidence.probe == Probe::Trusted) {
+        return (State::Warning, fault);
+    }
     let is_broken = matches!(evidence.probe, Probe::Failed(_)) || differing.is_some();
     if let Some(warning) = private_address_warning(url, language).filter(|_| !is_broken) {
         return (State::Warning, warning);
@@ -63,9 +66,25 @@ pub(super) fn address(evidence: &Evidence<'_>) -> Finding {
     }
 }
 
+fn failing_addresses(evidence: &Evidence<'_>) -> Option<String> {
+    let failing = evidence.addresses.iter().filter_map(|one| match &one.probe {
+        Probe::Failed(cause) => Some(format!("{} ({cause})", one.address)),
+        Probe::NotTried | Probe::Browser { .. } | Probe::Trusted | Probe::Untrusted => None,
+    });
+    let (failing, url) = (failing.collect::<Vec<_>>().join(", "), evidence.newest.officers_url());
+    (!failing.is_empty()).then(|| {
+        text!(
+            evidence.language,
+            "{url} tidak menjawab di {failing}; pulihkan mesinnya, atau hapus alamat itu dari DNS",
+            "{url} does not answer at {failing}; repair the machine, or remove that address from DNS"
+        )
+    })
+}
+
 pub(super) fn certificate(evidence: &Evidence<'_>) -> Finding {
     let (url, language) = (evidence.newest.officers_url(), evidence.language);
-    if let Some(expired) = evidence.of_kinds(State::Failed, &[Kind::CertificateExpired]) {
+    if let Some(expired) = evidence.of_kinds(State::Failed, &[Kind::CertificateExpired, Kind::NoCertificate])
+    {
         return expired;
     }
     // Without a common name, a node presents a certificate of the cluster's own authority.
@@ -78,7 +97,7 @@ pub(super) fn certificate(evidence: &Evidence<'_>) -> Finding {
         );
         return (State::Failed, text);
     }
-    evidence.of_kinds(State::Warning, &[Kind::CertificateExpires]).unwrap_or_else(|| match evidence.probe {
+    evidence.of_kinds(State::Warning, &[Kind::CertificateExpires, Kind::RenewalFails]).unwrap_or_else(|| match evidence.probe {
         Probe::Trusted => (
             State::Ok,
             text!(

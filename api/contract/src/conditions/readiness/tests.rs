@@ -41,6 +41,7 @@ fn judge(answers: &[Readiness], probe: Probe) -> Vec<Check> {
         answers,
         conditions: &conditions,
         probe,
+        addresses: &[],
         language: Language::English,
     })
 }
@@ -128,4 +129,38 @@ fn every_alarm_appears_in_a_check_and_every_harm_fails_one() {
         let must_fail = found.harms_cluster() || [Kind::Rehearsal, Kind::NoScanner].contains(kind);
         assert_eq!(shown.is_some_and(|check| check.state == State::Failed), must_fail, "{kind:?}");
     }
+}
+
+#[test]
+fn site_survives_only_if_two_nodes_answer_at_its_addresses() {
+    let answers = ready();
+    let open = |results: &[(Probe, Option<u64>)]| {
+        let at = |(last, (probe, node)): (u8, &(Probe, Option<u64>))| AddressProbe {
+            address: [203, 0, 113, last].into(),
+            probe: probe.clone(),
+            node: *node,
+        };
+        let addresses: Vec<AddressProbe> = (1..).zip(results).map(at).collect();
+        let mut open = checks(&Evidence {
+            newest: &answers[0],
+            answers: &answers,
+            conditions: &[],
+            probe: Probe::of_name(&addresses),
+            addresses: &addresses,
+            language: Language::English,
+        });
+        open.retain(|check| check.state != State::Ok);
+        open.iter()
+            .map(|check| format!("{} {}", check.name, check.state.name()))
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
+    let (node, dead) = (|id| (Probe::Trusted, Some(id)), || (Probe::Failed("refused".to_owned()), None));
+    assert_eq!(open(&[node(1), node(2), node(3)]), "");
+    assert_eq!(open(&[node(1)]), "survival warning");
+    assert_eq!(open(&[node(1), node(1)]), "survival warning");
+    assert_eq!(open(&[dead(), node(2), node(3)]), "address warning");
+    assert_eq!(open(&[dead(), dead(), node(3)]), "address warning, survival warning");
+    assert_eq!(open(&[dead(), dead()]), "address failed, certificate unchecked");
+    assert_eq!(open(&[node(1), node(2), (Probe::Untrusted, None)]), "address unchecked, certificate failed");
 }
