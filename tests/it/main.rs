@@ -34,6 +34,7 @@ mod operators;
 mod organiser;
 mod photos;
 mod proxies;
+mod public_name;
 mod public_read;
 mod publish;
 mod queries;

@@ -286,6 +286,11 @@ impl Cluster {
         self.restart(node).await;
     }
 
+    /// Adds settings for a node's next start.
+    pub fn set(&mut self, node: usize, settings: impl IntoIterator<Item = (String, String)>) {
+        self.nodes[node].environment.extend(settings);
+    }
+
     /// Starts a node that has exited.
     pub fn start(&mut self, node: usize) {
         self.start_as(node, &path_of("rakit"));
