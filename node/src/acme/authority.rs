@@ -24,6 +24,8 @@ use super::record::RETRY_AFTER_S_MAX;
 
 /// How an order is polled while the authority validates the name, and while it signs.
 const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.5).timeout(Duration::from_mins(2));
+/// Pause before the download of an issued certificate is tried again.
+const DOWNLOAD_PAUSE: Duration = Duration::from_secs(15);
 const BODY_BYTES_MAX: usize = 256 * 1024;
 
 #[derive(Clone)]
@@ -63,11 +65,13 @@ impl Authority {
     }
 }
 
-/// Orders a certificate with the HTTP challenge. Returns its chain and its new key, both PEM.
-pub(super) async fn order(
+/// Orders a certificate with the HTTP challenge. Returns its chain and its new key, both PEM. `publish` must make
+/// the nodes give this response to the challenge.
+pub(super) async fn order<F: Future<Output = ()>>(
     account: &Account,
     name: &str,
     replaced: Option<CertificateIdentifier<'_>>,
+    publish: impl Fn(String) -> F,
 ) -> Result<(String, String), Error> {
     let names = [Identifier::Dns(name.to_owned())];
     let mut request = NewOrder::new(&names);
@@ -80,7 +84,9 @@ pub(super) async fn order(
         let mut authorization = authorization?;
         if authorization.status == AuthorizationStatus::Pending {
             let challenge = authorization.challenge(ChallengeType::Http01);
-            challenge.ok_or(Error::Unsupported("the HTTP challenge"))?.set_ready().await?;
+            let mut challenge = challenge.ok_or(Error::Unsupported("the HTTP challenge"))?;
+            publish(challenge.key_authorization().as_str().to_owned()).await;
+            challenge.set_ready().await?;
         }
     }
     match order.poll_ready(&POLLING).await {
@@ -93,7 +99,13 @@ pub(super) async fn order(
         }
     }
     let key = order.finalize().await?;
-    Ok((order.poll_certificate(&POLLING).await?, key))
+    // The certificate counts against a weekly limit from here on, so a broken connection must not lose it.
+    loop {
+        match order.poll_certificate(&POLLING).await {
+            Err(Error::Other(_)) => tokio::time::sleep(DOWNLOAD_PAUSE).await,
+            chain => return Ok((chain?, key)),
+        }
+    }
 }
 
 /// The authority's reason for a failed validation. It names the address that was tried.

@@ -53,7 +53,8 @@ fn authority(directory: &str) -> Authority {
 async fn refusal_reports_its_cause_and_its_retry_after() {
     let key = new_account_key().unwrap();
     let limited = authority("directory");
-    let error = order(&limited.account(&key).await.unwrap(), "hasil.example", None).await.unwrap_err();
+    let error =
+        order(&limited.account(&key).await.unwrap(), "hasil.example", None, |_| async {}).await.unwrap_err();
     assert_eq!((error.to_string().contains("too many"), limited.retry_after_s()), (true, 7_200));
     let closed = authority("closed");
     let error = closed.account(&key).await.err().unwrap();

@@ -27,7 +27,7 @@ pub(crate) use replica::Replica;
 
 /// Interval at which a node reads its peers' records.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Longest wait for the peers to copy a new account, before the authority sends them its challenge.
+/// Longest wait for the peers to copy the response to a challenge.
 const SHARING_MAX: Duration = Duration::from_secs(5);
 const SHARING_INTERVAL: Duration = Duration::from_millis(200);
 /// Deadlines of a whole order, and of a request for the renewal window.
@@ -99,10 +99,17 @@ async fn issue(
     }
     let key = replica.record().account_key;
     let account = authority.account(&key).await?;
-    let thumbprint = account.key_thumbprint();
-    if replica.record().thumbprint != thumbprint {
-        replica.change(|record| thumbprint.clone_into(&mut record.thumbprint)).await;
-    }
+    let replaced = replaced.and_then(authority::identifier);
+    let (chain, key) =
+        authority::order(&account, &replica.name, replaced, |response| publish(replica, response)).await?;
+    let issued =
+        IssuedCertificate::parse(&chain, &key, &replica.name).map_err(|cause| Error::Other(cause.into()))?;
+    Ok(Certificate::new(&authority.directory, chain, key, issued.validity, now_s()))
+}
+
+/// Gives the response to a challenge to all nodes that answer.
+async fn publish(replica: &Replica, key_authorization: String) {
+    replica.change(|record| record.key_authorization = key_authorization).await;
     let shared = async {
         while !replica.synchronise().await {
             tokio::time::sleep(SHARING_INTERVAL).await;
@@ -110,14 +117,9 @@ async fn issue(
     };
     if timeout(SHARING_MAX, shared).await.is_err() {
         tracing::warn!(
-            "a peer has not copied the ACME account; check that tls.common_url is the same on all nodes"
+            "a peer has not copied the ACME challenge; check that tls.common_url is the same on all nodes"
         );
     }
-    let (chain, key) =
-        authority::order(&account, &replica.name, replaced.and_then(authority::identifier)).await?;
-    let issued =
-        IssuedCertificate::parse(&chain, &key, &replica.name).map_err(|cause| Error::Other(cause.into()))?;
-    Ok(Certificate::new(&authority.directory, chain, key, issued.validity, now_s()))
 }
 
 async fn ask_window(replica: &Replica, authority: &Authority) {

@@ -21,14 +21,14 @@ pub(super) const RETRY_AFTER_S_MAX: i64 = 7 * DAY_S;
 pub(super) struct Record {
     /// The public name.
     pub(super) name: String,
-    /// Number of certificates issued so far.
-    pub(super) issued: u64,
+    /// When the newest certificate arrived. It rises with each one, also if the clock goes back.
+    pub(super) issued_at_s: i64,
     /// Number of changes so far.
     pub(super) revision: u64,
     /// The key of the ACME account, as PKCS #8 in hexadecimal.
     pub(super) account_key: String,
-    /// The key's thumbprint (RFC 7638). It is all that a node needs to answer a challenge.
-    pub(super) thumbprint: String,
+    /// The response to the open order's challenge: its token, a dot and the key's thumbprint. Empty without an order.
+    pub(super) key_authorization: String,
     pub(super) certificate: Option<Certificate>,
     /// The orders since the last success.
     pub(super) attempts: Option<Attempts>,
@@ -75,7 +75,6 @@ impl Certificate {
             until_s,
             renew_at_s: until_s - (until_s - from_s) / 3,
             window_s: None,
-            // An authority that always suggests "now" then gets at most one order in this time.
             ask_window_at_s: now_s + LONG_PAUSE_S,
         }
     }
@@ -101,8 +100,8 @@ impl Certificate {
 
 impl Record {
     /// Orders the copies of different nodes. A copy with a later certificate wins over any number of failed orders.
-    pub(super) const fn rank(&self) -> (u64, u64) {
-        (self.issued, self.revision)
+    pub(super) const fn rank(&self) -> (i64, u64) {
+        (self.issued_at_s, self.revision)
     }
 
     fn attempts_at(&self, directory: &str) -> Option<&Attempts> {
@@ -110,16 +109,25 @@ impl Record {
     }
 
     /// The leader's next request to the authority at `directory`, if one is due.
+    ///
+    /// A time beyond the longest possible wait counts as passed, because only a wrong clock can have set it.
     pub(super) fn due(&self, directory: &str, now_s: i64) -> Option<Step> {
-        if self.attempts_at(directory).is_some_and(|attempts| now_s < attempts.next_at_s) {
+        let is_ahead = |at_s: i64, wait_s_max: i64| (1..=wait_s_max).contains(&(at_s - now_s));
+        if self.attempts_at(directory).is_some_and(|attempts| is_ahead(attempts.next_at_s, RETRY_AFTER_S_MAX))
+        {
             return None;
         }
-        match self.certificate.as_ref().filter(|certificate| certificate.directory == directory) {
-            Some(certificate) if now_s < certificate.renew_at_s => {
-                (now_s >= certificate.ask_window_at_s).then_some(Step::AskWindow)
-            }
-            Some(_) | None => Some(Step::Order),
+        let Some(certificate) =
+            self.certificate.as_ref().filter(|certificate| certificate.directory == directory)
+        else {
+            return Some(Step::Order);
+        };
+        if now_s < certificate.renew_at_s {
+            return (!is_ahead(certificate.ask_window_at_s, DAY_S)).then_some(Step::AskWindow);
         }
+        // A clock that is far ahead must not cause one order after another.
+        let pause_s = certificate.tenth_of_life_s().min(DAY_S);
+        (!is_ahead(self.issued_at_s + pause_s, pause_s)).then_some(Step::Order)
     }
 
     /// The certificate that the next order names as replaced, which exempts the order from rate limits. A retry names
@@ -147,18 +155,18 @@ impl Record {
     }
 
     pub(super) fn order_failed(&mut self, cause: String, now_s: i64, retry_after_s: i64) {
+        self.key_authorization.clear();
         if let Some(attempts) = &mut self.attempts {
             attempts.next_at_s = attempts.next_at_s.max(now_s + retry_after_s.min(RETRY_AFTER_S_MAX));
             attempts.failure = Some(cause);
         }
     }
 
-    pub(super) fn order_succeeded(&mut self, mut certificate: Certificate, now_s: i64) {
-        // A wrong clock must not cause one order after another.
-        certificate.renew_at_s = certificate.renew_at_s.max(now_s + certificate.tenth_of_life_s());
+    pub(super) fn order_succeeded(&mut self, certificate: Certificate, now_s: i64) {
+        self.key_authorization.clear();
         self.certificate = Some(certificate);
         self.attempts = None;
-        self.issued += 1;
+        self.issued_at_s = now_s.max(self.issued_at_s + 1);
     }
 
     /// Why the certificate is not issued or renewed; `None` if nothing is wrong.

@@ -1,3 +1,5 @@
+//! The schedule of orders, played in virtual time.
+
 use super::*;
 
 const AUTHORITY: &str = "https://acme.example/directory";
@@ -64,6 +66,25 @@ fn unfinished_order_delays_the_next_one() {
 }
 
 #[test]
+fn clock_that_was_a_year_ahead_neither_floods_the_authority_nor_stops_the_renewal() {
+    let (mut record, wrong_s) = (issued(), 365 * DAY_S);
+    record.begin_order(AUTHORITY, wrong_s);
+    assert_eq!(record.due(AUTHORITY, 60 * DAY_S), Some(Step::Order));
+    record.order_succeeded(certificate(DAY_S), wrong_s);
+    assert_eq!(record.due(AUTHORITY, wrong_s + HOUR_S), None);
+    assert_eq!(record.due(AUTHORITY, 61 * DAY_S), Some(Step::Order));
+}
+
+#[test]
+fn certificate_after_a_deletion_outranks_the_copy_of_a_node_that_was_down() {
+    let (mut old, mut new) = (issued(), Record::default());
+    old.order_succeeded(certificate(60 * DAY_S), 60 * DAY_S);
+    old.revision = 500;
+    new.order_succeeded(certificate(61 * DAY_S), 61 * DAY_S);
+    assert!(new.rank() > old.rank());
+}
+
+#[test]
 fn another_authority_gets_an_order_at_once() {
     let mut record = issued();
     record.begin_order(AUTHORITY, 0);
@@ -105,7 +126,7 @@ fn renewal_that_no_leader_attempts_is_a_failure() {
 #[test]
 fn record_matches_golden_json() {
     let golden = concat!(
-        r#"{"name":"hasil.example","issued":1,"revision":0,"account_key":"","thumbprint":"","certificate":{"#,
+        r#"{"name":"hasil.example","issued_at_s":1,"revision":0,"account_key":"","key_authorization":"","certificate":{"#,
         r#""directory":"https://acme.example/directory","chain":"chain","key":"key","from_s":0,"until_s":7776000,"#,
         r#""renew_at_s":5184000,"window_s":null,"ask_window_at_s":21600},"attempts":{"#,
         r#""directory":"https://acme.example/directory","count":1,"next_at_s":65,"failure":null}}"#,

@@ -79,7 +79,7 @@ impl Replica {
         }
         if let Some(certificate) = &record.certificate {
             self.tls.use_issued(&self.parse(certificate)?);
-            if record.issued != current.0.issued {
+            if record.issued_at_s != current.0.issued_at_s {
                 let expires = validity::date(certificate.until_s);
                 tracing::info!(name = self.name, expires, "a certificate of the public name is in use");
             }
@@ -133,13 +133,11 @@ impl Replica {
         }
     }
 
-    /// The response to the HTTP challenge with this token (RFC 8555, section 8.3), once the cluster has an account.
+    /// The response to the HTTP challenge (RFC 8555, section 8.3), if the token is that of the cluster's open order.
+    /// Answering other tokens would let any former holder of the account's key get a certificate.
     pub(crate) fn key_authorization(&self, token: &str) -> Option<String> {
-        // The response repeats the token, so accept only the alphabet of base64url.
-        let is_token = !token.is_empty()
-            && token.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
-        let thumbprint = &self.current.load().0.thumbprint;
-        (is_token && !thumbprint.is_empty()).then(|| format!("{token}.{thumbprint}"))
+        let response = &self.current.load().0.key_authorization;
+        (response.split_once('.')?.0 == token).then(|| response.clone())
     }
 
     pub(crate) fn has_valid_certificate(&self) -> bool {

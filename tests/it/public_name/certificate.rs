@@ -14,6 +14,12 @@ async fn new_restarted_and_damaged_nodes_have_the_certificate_without_the_author
     let certificate = machines.serves(0).await;
     assert_eq!(machines.issued(), 1);
     machines.stop_authority();
+    let foreign = format!(
+        "http://{}:{}/.well-known/acme-challenge/abc",
+        machines.address(0).ip(),
+        machines.address(0).port() + 1
+    );
+    tests::client::send(machines.cluster.http().get(foreign)).await.unwrap().expect_status(404);
 
     let files: Vec<_> = machines.cluster.nodes().iter().map(|node| node.dir.join("data/acme.json")).collect();
     let is_saved =
