@@ -341,7 +341,7 @@ impl Listeners<'_> {
             known: runtimes.known.handle().clone(),
             gate: runtimes.ops.handle().clone(),
         };
-        public_name::serve(self.settings, self.tls, self.gateway, api, threads, &self.stop)
+        public_name::serve(self.settings, self.tls, self.gateway, api, &threads, &self.stop)
     }
 
     fn ops(&self, ops: TcpListener, api: &api::Api) -> Server {

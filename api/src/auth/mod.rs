@@ -10,6 +10,8 @@ pub mod token;
 
 use api_contract::error::{Code, Problem};
 use api_contract::limits::SESSION_AGE_MS_MAX;
+use api_desk::back_office::SESSION_COOKIE;
+use api_desk::forgery::cookie;
 use api_reads::ports::{Consistency, Queries, ReadError, ReadOptions, StateView};
 use axum::http::HeaderMap;
 use axum::http::header::AUTHORIZATION;
@@ -53,6 +55,15 @@ pub async fn of_session(queries: &dyn Queries, session: SessionId) -> Result<Cal
     let options = ReadOptions { consistency: Consistency::Linearizable, min_index: None };
     let view = queries.view(options).await?;
     find(view.as_ref(), session, now)?.ok_or_else(|| Problem::new(Code::Unauthenticated))
+}
+
+/// Whether the bearer token or the back office's cookie names a live session in this node's own state. It never waits,
+/// and may be out of date, so it must grant no right.
+pub(crate) fn has_local_session(queries: &dyn Queries, headers: &HeaderMap) -> bool {
+    let id = bearer(headers).or_else(|| token::session_of(cookie(headers, SESSION_COOKIE)?));
+    id.is_some_and(|id| {
+        matches!(queries.local().and_then(|view| find(&*view, id, queries.now())), Ok(Some(_)))
+    })
 }
 
 fn bearer(headers: &HeaderMap) -> Option<SessionId> {

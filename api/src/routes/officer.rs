@@ -98,7 +98,6 @@ pub(super) async fn with_session<F: Future<Output = Response>>(
     handler: impl FnOnce(Caller, Request) -> F,
 ) -> Result<Response, Problem> {
     let caller = auth::authenticate(state.ports().queries.as_ref(), request.headers()).await?;
-    api_http::promote(request.extensions());
     if caller.unseen {
         touch(state, &caller);
     }

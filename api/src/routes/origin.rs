@@ -1,16 +1,21 @@
 //! The `https` listener: the routes of `public` and `officer` under one origin.
 //!
-//! Invariant: a request reaches the officers' threads only on a connection with a session, or at a limited rate.
+//! Invariant: a request reaches the officers' threads only with a session, or at a limited rate.
 //! Public pages never render there (P8 in `docs/start/promises.md`).
 
 use std::convert::Infallible;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use api_contract::error::{Code, Problem};
+use api_contract::limits::READS_PER_ADDRESS_MAX;
 use api_contract::routes::OfficerCall;
 use api_http::address::client_address;
-use api_http::{ConnectionLane, Lane, Pacer, Ready, ReadyBody, ReadyRequest, RequestBody, run_on};
+use api_http::{
+    AddressCounters, ConnectionLane, Lane, Pacer, Ready, ReadyBody, ReadyRequest, RequestBody, run_on,
+};
+use api_reads::slots::address_busy;
 use api_site::publisher::Front;
 use axum::Router;
 use axum::body::{Body, HttpBody as _};
@@ -24,6 +29,7 @@ use tower::Service;
 use super::access::is_below;
 use super::anonymous::{OfficerService, on_readers};
 use super::{Api, RequestId, health, officer, public};
+use crate::auth;
 
 /// One year. Subdomains are left out, because other services may use them.
 const HSTS: &str = "max-age=31536000";
@@ -39,21 +45,42 @@ struct Routes {
     public: Front<Router>,
     officer: OfficerService,
     officers_runtime: Handle,
-    /// Limit the rate of requests for the officers' routes on connections that have shown no session. Addresses with an
-    /// earlier session have their own queue.
-    known: Pacer,
-    unknown: Pacer,
+    known_runtime: Handle,
+    /// The queues of requests for the officers' routes that show no valid session. A flood of one kind delays no other.
+    health_checks: Queue,
+    sign_ins: Queue,
+    from_known_addresses: Queue,
+    others: Queue,
+}
+
+/// Limits the rate of requests, and the number that one address may have waiting.
+#[derive(Default)]
+struct Queue {
+    pacer: Pacer,
+    waiting: AddressCounters,
+}
+
+impl Queue {
+    async fn wait(&self, address: IpAddr) -> Result<(), Problem> {
+        let _share = self.waiting.enter(address, READS_PER_ADDRESS_MAX).ok_or_else(address_busy)?;
+        self.pacer.wait(address, 0).await;
+        Ok(())
+    }
 }
 
 impl OriginService {
-    pub fn new(api: &Api, officers_runtime: Handle) -> Self {
+    /// The runtimes are those of [`Lane::Priority`] and [`Lane::Known`].
+    pub fn new(api: &Api, officers_runtime: Handle, known_runtime: Handle) -> Self {
         Self(Arc::new(Routes {
             api: api.clone(),
             public: Front::new(Arc::clone(&api.0.publisher), public::router(api)),
             officer: OfficerService::new(api, officer::router(api)),
             officers_runtime,
-            known: Pacer::default(),
-            unknown: Pacer::default(),
+            known_runtime,
+            health_checks: Queue::default(),
+            sign_ins: Queue::default(),
+            from_known_addresses: Queue::default(),
+            others: Queue::default(),
         }))
     }
 }
@@ -89,12 +116,29 @@ impl Routes {
         }
     }
 
+    /// The queue in which a request for the officers' routes must wait; `None` for a client with a session.
+    fn queue(&self, request: &Request<RequestBody>, lane: Lane) -> Option<&Queue> {
+        let (headers, path) = (request.headers(), request.uri().path());
+        if lane == Lane::Priority || auth::has_local_session(self.api.0.ports.queries.as_ref(), headers) {
+            api_http::promote(request.extensions());
+            None
+        } else if path == health::READY {
+            Some(&self.health_checks)
+        } else if lane == Lane::Known {
+            Some(&self.from_known_addresses)
+        } else if path == OfficerCall::SignIn.route().path {
+            Some(&self.sign_ins)
+        } else {
+            Some(&self.others)
+        }
+    }
+
     async fn for_officer(&self, request: Request<RequestBody>, lane: Lane) -> Response {
         let address = client_address(request.extensions());
-        match lane {
-            Lane::Priority => {}
-            Lane::Known => self.known.wait(address, 0).await,
-            Lane::New | Lane::Reader | Lane::Closed => self.unknown.wait(address, 0).await,
+        if let Some(queue) = self.queue(&request, lane)
+            && let Err(problem) = queue.wait(address).await
+        {
+            return problem.respond(&RequestId::new().0);
         }
         let mut routes = self.officer.clone();
         let handler = async move { routes.call(request).await.into_response() };
@@ -112,12 +156,16 @@ impl Routes {
             let Ok(response) = routes.call(request).await;
             response.map(Body::new)
         };
-        if lane != Lane::Priority {
-            return handler.await;
+        if lane == Lane::Priority {
+            let response = on_readers(&self.api, handler).await;
+            self.api.0.anonymous.wait(address, response.body().size_hint().lower()).await;
+            response
+        } else if Handle::current().id() == self.known_runtime.id() {
+            // The connection is leaving this thread, but the task of an HTTP/2 stream stays.
+            on_readers(&self.api, handler).await
+        } else {
+            handler.await
         }
-        let response = on_readers(&self.api, handler).await;
-        self.api.0.anonymous.wait(address, response.body().size_hint().lower()).await;
-        response
     }
 }
 

@@ -7,10 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api_contract::routes::PublicCall;
+use cluster::Reminders;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use node_client::public_name::PublicName;
 use node_setup::tls::live::LiveTls;
+use node_setup::tls::validity::now_s;
 use tokio::sync::watch;
 
 use crate::gateway::Gateway;
@@ -26,6 +28,7 @@ pub(super) struct Gate {
     pub(super) tls: Arc<LiveTls>,
     pub(super) name: PublicName,
     pub(super) open: watch::Sender<bool>,
+    pub(super) reminders: Reminders<()>,
 }
 
 impl Gate {
@@ -34,13 +37,13 @@ impl Gate {
         while !self.open.is_closed() {
             let mut pause = INTERVAL;
             let mut reason = None;
-            if !self.tls.has_common_certificate() {
+            if self.tls.common_certificate_end_s().is_none() {
                 reason = Some("certificate");
-            } else if self.gateway.failed_check().is_some() {
+            } else if self.failed_check().is_some() {
                 pause = PROBE_INTERVAL;
                 if self.is_any_address_ready().await {
                     // Check again, because the ready address may be this node's own.
-                    reason = self.gateway.failed_check();
+                    reason = self.failed_check();
                 }
             }
             self.set(reason);
@@ -61,14 +64,31 @@ impl Gate {
         }
     }
 
+    fn failed_check(&self) -> Option<&'static str> {
+        let has_expired = self.tls.common_certificate_end_s().is_some_and(|end_s| end_s < now_s());
+        if has_expired { Some("certificate") } else { self.gateway.failed_check() }
+    }
+
     async fn is_any_address_ready(&self) -> bool {
+        let warn = |cause: String| {
+            if self.reminders.due(()) {
+                tracing::warn!(
+                    cause,
+                    "cannot check the other nodes; this machine must resolve and trust tls.common_url"
+                );
+            }
+        };
         let mut probes = FuturesUnordered::new();
-        for address in self.name.addresses().await.unwrap_or_default() {
+        for address in
+            self.name.addresses().await.map_err(|error| warn(error.to_string())).unwrap_or_default()
+        {
             probes.push(self.name.get(address, PublicCall::GetReadiness.route().path));
         }
         while let Some(answer) = probes.next().await {
-            if answer.is_ok_and(|answer| answer.status().is_success()) {
-                return true;
+            match answer {
+                Ok(answer) if answer.status().is_success() => return true,
+                Err(error) if error.permanent => warn(error.text),
+                Ok(_) | Err(_) => {}
             }
         }
         false

@@ -10,6 +10,7 @@ use tests::client::{Officer, get_until_ok, send};
 use tests::cluster::Cluster;
 use tests::wait;
 use tokio::net::TcpSocket;
+use tokio::sync::watch;
 
 use super::setting;
 use crate::common_name;
@@ -102,4 +103,30 @@ async fn officers_sign_in_and_report_while_readers_hold_every_connection() {
         let newcomer = Officer::login(&site.client(version), &site.url, ADMIN, PASSWORD).await;
         newcomer.report(station, [41, 20, 10], 1).await;
     }
+}
+
+/// Requests a URL until that fails, and sets `refused` at a 429.
+async fn repeat(http: Client, url: String, refused: watch::Sender<bool>) {
+    while let Ok(answer) = send(http.get(&url)).await {
+        refused.send_modify(|refused| *refused |= answer.status == 429);
+    }
+}
+
+#[tokio::test]
+async fn flood_of_the_officers_paths_is_refused_and_spares_a_token_from_the_same_address() {
+    let (site, stations) = (Site::start().await, stations());
+    let officer = Officer::login(&site.client(Version::HTTP_2), &site.url, ADMIN, PASSWORD).await;
+    let (refused, mut flood) = (watch::Sender::new(false), tokio::task::JoinSet::new());
+    for _ in 0..24 {
+        let http = site.client(Version::HTTP_2);
+        get_until_ok(&http, &format!("{}/{CONTEST}/0", site.url)).await;
+        for _ in 0..32 {
+            flood.spawn(repeat(http.clone(), format!("{}/api/v1/me", site.url), refused.clone()));
+        }
+    }
+    wait::until_true("a refusal", async || *refused.borrow()).await;
+    for station in &stations[..10] {
+        officer.over(site.client(Version::HTTP_2)).report(station, [41, 20, 10], 1).await;
+    }
+    send(site.client(Version::HTTP_11).get(format!("{}/readyz", site.url))).await.unwrap().expect_status(200);
 }

@@ -53,6 +53,7 @@ use tally::organiser::Organiser;
 
 use failure::Failure;
 pub use frame::with_security_headers;
+pub use session::SESSION_COOKIE;
 use state::BackOffice;
 
 /// Builds the back office routes on top of the API's `routes`.

@@ -16,7 +16,7 @@ use super::{resubmit, transport};
 use crate::bodies;
 use crate::forgery::{cookie, foreign, proof_of, same};
 
-pub(super) const SESSION_COOKIE: &str = "__Host-rakit";
+pub const SESSION_COOKIE: &str = "__Host-rakit";
 
 /// Refuses cross-site requests.
 pub(super) fn refuse_foreign(parts: &Parts) -> Result<(), Failure> {
@@ -37,7 +37,6 @@ impl FromRequestParts<BackOffice> for Visitor {
         let csrf = proof_of(&token);
         let client = transport::client(&desk.routes, &parts.extensions, Some(token));
         let account = client.me().await.map_err(Failure::from)?.value;
-        api_http::promote(&parts.extensions);
         bodies::charge_to(&parts.extensions, &account.username);
         let scope_name = scope_name(&client, &account.scope).await;
         let host = parts.headers.get(http::header::HOST).and_then(|host| host.to_str().ok());

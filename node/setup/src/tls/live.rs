@@ -44,9 +44,10 @@ impl LiveTls {
         self.issued.store(Some(Arc::clone(&certificate.pair)));
     }
 
-    /// Whether the node has a certificate for the public name. It may have expired.
-    pub fn has_common_certificate(&self) -> bool {
-        self.files.common_certificate.is_some() || self.issued.load().is_some()
+    /// When the certificate of the public name expires, in seconds since 1970. `None` if the node has none.
+    pub fn common_certificate_end_s(&self) -> Option<i64> {
+        let from_files = self.now().ends.iter().find(|end| end.name == "common").map(|end| end.at_s);
+        from_files.or_else(|| Some(Validity::of(&self.issued.load_full()?.cert)?.until_s))
     }
 
     /// The active configuration.

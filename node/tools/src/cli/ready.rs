@@ -123,7 +123,7 @@ async fn probe(facts: &Readiness) -> Result<(Probe, Vec<AddressProbe>), Failure>
     Ok((Probe::of_name(&probes), probes))
 }
 
-/// Checks that this cluster's entry app answers at an address. Returns the node that served it, if the response says.
+/// Checks that this cluster's entry app answers at an address. Returns the node that the response names.
 async fn open_app(
     name: &PublicName,
     address: SocketAddr,
