@@ -198,7 +198,7 @@ async fn typed_on(seat: &str, pages: &str) {
 #[tokio::test]
 #[ignore = "needs root and systemd"]
 async fn runbooks_work_for_first_cluster_and_election_day() {
-    typed("install,forms,units,certificates,election-day,power-cut").await;
+    typed("install,forms,units,certificates,election-day,power-cut,https").await;
 }
 
 #[tokio::test]
