@@ -130,6 +130,10 @@ async fn every_public_page_is_accessible() {
     let earlier = nation.cluster.write("2019.csv", table);
     let import = ["import", "earlier", &earlier, "--contest", "ppwp", "--name", "Pilpres 2019"];
     nation.cluster.rakit(&import).await.expect_code(0);
+    nation.cluster.shows(0, "/ppwp/0", "Pilpres 2019 (hanya sebagian wilayah)").await;
+    // The sum of two provinces is not compared, but the nation's own rows are.
+    nation.cluster.write("2019.csv", &format!("{table}0;<b>A</b>;3.000;\n0;B;1.000;2\n"));
+    nation.cluster.rakit(&import).await.expect_code(0);
     nation.play("site-looks").await;
 }
 
