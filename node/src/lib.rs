@@ -17,6 +17,7 @@ pub mod panics;
 mod peers;
 pub mod process;
 mod public_name;
+pub mod runtimes;
 pub mod scanner;
 pub mod scratch;
 mod serve;

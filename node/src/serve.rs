@@ -13,10 +13,11 @@ use node_setup::tls::live::LiveTls;
 use node_setup::{context, file_system, joining, preflight, shutdown, text, tls};
 use node_tools::cli::serve::Arguments;
 
-use crate::compose::{self, RunningNode, Runtimes};
+use crate::compose::{self, RunningNode};
 use crate::inherited::InheritedSockets;
 use crate::listeners::NodeSockets;
 use crate::peers::PeerDialer;
+use crate::runtimes::Runtimes;
 use crate::telemetry::{self, LogControl};
 use crate::waiting::{Halt, Waiter};
 use crate::{data, descriptors, duties, panics, supervisor};
