@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use api_contract::client::{Call, TransportError};
+use api_contract::client::Call;
 use api_contract::conditions::address_fault;
 use api_contract::conditions::readiness::{self, AddressProbe, Check, Evidence, Probe, State};
 use api_contract::dto::readiness::Readiness;
@@ -109,35 +109,34 @@ async fn probe(facts: &Readiness) -> Result<(Probe, Vec<AddressProbe>), Failure>
         Ok(addresses) => addresses,
         Err(error) => return Ok((Probe::Failed(error.to_string()), Vec::new())),
     };
-    let visit = async |address: SocketAddr| {
-        let (probe, node) = match open_app(&name, address, facts).await {
-            Ok(node) => (Probe::Trusted, node),
-            Err(error) if error.permanent => (Probe::Untrusted, None),
-            Err(error) => {
-                (Probe::Failed(error.text.trim_start_matches(url).trim_start_matches(": ").to_owned()), None)
-            }
-        };
-        AddressProbe { address: address.ip(), probe, node }
-    };
-    let probes = futures_util::future::join_all(addresses.into_iter().map(visit)).await;
+    let visits = addresses.into_iter().map(|address| visit(&name, address, facts));
+    let probes = futures_util::future::join_all(visits).await;
     Ok((Probe::of_name(&probes), probes))
 }
 
-/// Checks that this cluster's entry app answers at an address. Returns the node that the response names.
-async fn open_app(
-    name: &PublicName,
-    address: SocketAddr,
-    facts: &Readiness,
-) -> Result<Option<u64>, TransportError> {
-    let app = name.get(address, "/entri/").await?;
+/// Checks that this cluster's entry app answers at an address.
+async fn visit(name: &PublicName, address: SocketAddr, facts: &Readiness) -> AddressProbe {
+    let failed =
+        |probe, has_answered| AddressProbe { address: address.ip(), probe, node: None, has_answered };
+    let app = match name.get(address, "/entri/").await {
+        Ok(app) => app,
+        Err(error) if error.permanent => return failed(Probe::Untrusted, false),
+        Err(error) => {
+            let url = facts.officers_url().trim_end_matches('/');
+            let cause = error.text.trim_start_matches(url).trim_start_matches(": ");
+            return failed(Probe::Failed(cause.to_owned()), false);
+        }
+    };
+    let wrong = |cause: String| failed(Probe::Failed(format!("{}: {cause}", address.ip())), true);
     if !app.status().is_success() || !String::from_utf8_lossy(app.body()).contains("/entri/") {
-        return Err(TransportError::new(format!("/entri/: HTTP {}", app.status().as_u16())));
+        return wrong(format!("/entri/: HTTP {}", app.status().as_u16()));
     }
     // The officers' listener wants a token for the status, so only a name that also serves readers shows its cluster.
     let status = name.get(address, PublicCall::GetStatus.route().path).await.ok();
     let status = status.and_then(|answer| serde_json::from_slice::<Status>(answer.body()).ok());
     if status.is_some_and(|status| status.cluster != facts.cluster.cluster) {
-        return Err(TransportError::new(text!("klaster lain yang menjawab", "another cluster answers")));
+        return wrong(text!("klaster lain yang menjawab", "another cluster answers"));
     }
-    Ok(app.headers().get("rakit-node").and_then(|node| node.to_str().ok()?.parse().ok()))
+    let node = app.headers().get("rakit-node").and_then(|node| node.to_str().ok()?.parse().ok());
+    AddressProbe { address: address.ip(), probe: Probe::Trusted, node, has_answered: true }
 }

@@ -64,16 +64,21 @@ pub struct AddressProbe {
     pub probe: Probe,
     /// The node that served the entry app there.
     pub node: Option<u64>,
+    /// Whether any HTTP response came from there.
+    pub has_answered: bool,
 }
 
 impl Probe {
-    /// The result for a name. A browser fails over from an address that does not answer, but not from a refused
-    /// certificate.
+    /// The result for a name. A browser fails over from an address that does not answer, but not from a wrong answer
+    /// or a refused certificate.
     pub fn of_name(addresses: &[AddressProbe]) -> Self {
-        let probes = || addresses.iter().map(|address| &address.probe);
-        let mut decisive = [Self::Untrusted, Self::Trusted].into_iter();
-        let found = decisive.find(|wanted| probes().any(|probe| probe == wanted));
-        found.or_else(|| probes().next().cloned()).unwrap_or(Self::NotTried)
+        let decisive = addresses.iter().min_by_key(|address| match address.probe {
+            Self::Failed(_) if address.has_answered => 0,
+            Self::Untrusted => 1,
+            Self::Trusted => 2,
+            Self::Failed(_) | Self::NotTried | Self::Browser { .. } => 3,
+        });
+        decisive.map_or(Self::NotTried, |address| address.probe.clone())
     }
 }
 

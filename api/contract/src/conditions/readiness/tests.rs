@@ -139,6 +139,7 @@ fn site_survives_only_if_two_nodes_answer_at_its_addresses() {
             address: [203, 0, 113, last].into(),
             probe: probe.clone(),
             node: *node,
+            has_answered: node.is_some() || *probe == Probe::Failed("another cluster".to_owned()),
         };
         let addresses: Vec<AddressProbe> = (1..).zip(results).map(at).collect();
         let mut open = checks(&Evidence {
@@ -161,6 +162,8 @@ fn site_survives_only_if_two_nodes_answer_at_its_addresses() {
     assert_eq!(open(&[node(1), node(1)]), "survival warning");
     assert_eq!(open(&[dead(), node(2), node(3)]), "address warning");
     assert_eq!(open(&[dead(), dead(), node(3)]), "address warning, survival warning");
+    let foreign = (Probe::Failed("another cluster".to_owned()), None);
+    assert_eq!(open(&[node(1), node(2), foreign]), "address failed, certificate unchecked");
     assert_eq!(open(&[dead(), dead()]), "address failed, certificate unchecked");
     assert_eq!(open(&[node(1), node(2), (Probe::Untrusted, None)]), "address unchecked, certificate failed");
 }
