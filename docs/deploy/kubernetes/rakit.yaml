@@ -224,6 +224,7 @@ spec:
       # One pod in each zone; a pod waits rather than join another's zone. `set-sites` tells the cluster which zones they got.
       topologySpreadConstraints:
         - maxSkew: 1
+          minDomains: 3
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
