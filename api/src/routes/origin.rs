@@ -195,7 +195,7 @@ impl Ready for OriginService {
         }
         let body = Ready::answer(&*self.0.api.0.publisher, request, head)?;
         // Replace the empty line that ends the head.
-        head.truncate(head.len().saturating_sub(2));
+        head.truncate(head.len() - "\r\n".len());
         for part in ["strict-transport-security: ", HSTS, "\r\n\r\n"] {
             head.extend_from_slice(part.as_bytes());
         }
