@@ -27,7 +27,8 @@ const SHARED_USES_MIN: usize = 3;
 
 const INTRODUCTION: &str = "Election results, replicated on every node. They are provisional and not official.
 
-A node has three listeners. `public` serves reads without an account, to any origin. `officer` takes all writes, with \
+Calls go to three listeners; the optional `https` joins the first two under one origin. \
+`public` serves reads without an account, to any origin. `officer` takes all writes, with \
 a bearer token from `POST /api/v1/session`; its reads need that token too. `ops` is for operators. Each operation \
 names its listeners and their credentials in `x-access`. In the examples, `$PUBLIC`, `$OFFICER` and `$OPS` are their \
 URLs. Messages for people are in Indonesian.";
