@@ -5,17 +5,18 @@ use std::net::TcpListener;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api_http::{Accept, Limits, Plain, Ready, Server, ThreadStart, on_threads, supervise};
+use api_http::{Accept, Limits, Plain, Ready, Server, ThreadStart, on_threads, serve_forwarded, supervise};
 use api_reads::ports::{Diagnostics, Ports, Scratch};
 use api_site::publisher::{Front, Publisher};
 use cluster::{Cluster, Timers};
+use futures_util::FutureExt as _;
 use node_setup::failure::Failure;
 use node_setup::founding::Founding;
 use node_setup::settings::{ProxiedListener, Settings};
 use node_setup::tls::accept::{Side, TlsAccept};
 use node_setup::tls::live::LiveTls;
 use store::{Pair, RocksEngine};
-use tokio::sync::{oneshot, watch};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::{JoinError, JoinHandle};
 
 use crate::attachments::AttachmentStore;
@@ -33,6 +34,8 @@ use crate::telemetry::LogControl;
 const OPS_FIRST_MAX: Duration = Duration::from_millis(500);
 /// Interval between checks that every listener still runs.
 const LISTENERS_INTERVAL: Duration = Duration::from_secs(1);
+/// Limit for operators' connections at the peers' port.
+const OPERATORS_AT_PEER_PORT_MAX: usize = 32;
 
 pub struct RunningNode {
     pub cluster: Cluster<RocksEngine>,
@@ -96,11 +99,13 @@ pub fn start(
     let (stopping, stop) = watch::channel(false);
     let (stopping_ops, stop_ops) = watch::channel(false);
     let (stopping_peers, stop_peers) = watch::channel(false);
+    let (operators, from_peer_port) = mpsc::channel(OPERATORS_AT_PEER_PORT_MAX);
     let peers = runtimes.raft.spawn(serve_peers(
         bound.peer,
         Arc::clone(tls),
         runtimes.handshakes.handle().clone(),
         cluster.clone(),
+        operators,
         stop_peers,
     ));
     let advertised = settings.listeners.peer.advertised.clone();
@@ -132,7 +137,15 @@ pub fn start(
     };
     let (api, servers) = listeners.serve(bound.public, bound.officer, runtimes)?;
     let calls = if ops_is_local { api::ops_router_on_loopback(&api) } else { api::ops_router(&api) };
-    let ops = runtimes.ops.spawn(listeners.ops(bound.ops, &api).run(calls, stopped(stop_ops)));
+    let own_port = listeners.ops(bound.ops, &api).run(calls, stopped(stop_ops.clone()));
+    let peer_port = serve_forwarded(
+        from_peer_port,
+        listeners.limited(Limits::ops(), OPERATORS_AT_PEER_PORT_MAX),
+        api.counters().ops,
+        api::ops_router(&api),
+        stopped(stop_ops),
+    );
+    let ops = runtimes.ops.spawn(async { tokio::try_join!(own_port, peer_port.map(Ok)).map(drop) });
     Ok(RunningNode { cluster, gateway, stopping, api, servers, stopping_ops, ops, stopping_peers, peers })
 }
 

@@ -10,19 +10,20 @@ use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::{Cluster, Reminders};
+use api_http::HttpStream;
+use cluster::{Cluster, PeerIdentity, Reminders};
 use node_setup::failure::{Failure, Obstacle};
 use node_setup::settings::Listeners;
 use node_setup::text;
+use node_setup::tls::dial::{self, Incoming};
 use node_setup::tls::faults;
 use node_setup::tls::live::LiveTls;
 use socket2::{Domain, Protocol, Socket, Type};
 use store::Engine;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use tokio::task::{AbortHandle, JoinSet};
 
 use crate::inherited::InheritedSockets;
-use crate::peers::accept_peer;
 use crate::waiting::{Halt, Waiter};
 
 const BACKLOG: i32 = 1_024;
@@ -153,11 +154,14 @@ fn handshake_to_evict<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
 
 /// Serves peers until stopped. Stop this listener only after the last client request is answered. After a node forwards
 /// a write to the leader, it must receive and apply the log entry before it can answer the client.
+///
+/// An operator's connection goes to `operators`, and is closed if that queue is full.
 pub async fn serve_peers<E: Engine>(
     listener: TcpListener,
     tls: Arc<LiveTls>,
     handshakes: tokio::runtime::Handle,
     cluster: Cluster<E>,
+    operators: mpsc::Sender<(HttpStream, SocketAddr)>,
     mut stopping: watch::Receiver<bool>,
 ) -> io::Result<()> {
     let listener = tokio::net::TcpListener::from_std(listener)?;
@@ -183,16 +187,20 @@ pub async fn serve_peers<E: Engine>(
                 tracing::warn!(%remote, "too many handshakes at the peer listener; the oldest was closed");
             }
         }
-        let (configuration, cluster) = (Arc::clone(&tls.now().peer_server), cluster.clone());
+        let (cluster, operators) = (cluster.clone(), operators.clone());
         let reminders = Arc::clone(&reminders);
         // Any client can start a handshake, so handshakes must not run on Raft's threads.
         let handshake =
-            handshakes.spawn(tokio::time::timeout(PEER_HANDSHAKE_MAX, accept_peer(configuration, stream)));
+            handshakes.spawn(tokio::time::timeout(PEER_HANDSHAKE_MAX, dial::accept(tls.now(), stream)));
         unfinished.push_back((remote.ip(), handshake.abort_handle()));
         connections.spawn(async move {
             let Ok(handshake) = handshake.await else { return };
             match handshake.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
-                Ok((io, identity)) => cluster.serve_peer(io, identity).await,
+                Ok(Incoming::Peer(stream, name)) => {
+                    let identity = PeerIdentity { cluster: name.cluster, node: name.node, edge: name.edge };
+                    cluster.serve_peer(stream, identity).await;
+                }
+                Ok(Incoming::Operator(stream)) => drop(operators.try_send((stream, remote))),
                 // The client gave up, or was only checking that the port is open.
                 Err(error)
                     if matches!(

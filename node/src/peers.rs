@@ -4,14 +4,12 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
-use cluster::{BoxedIo, Dial, PeerIdentity, Purpose};
+use cluster::{BoxedIo, Dial, Purpose};
 use futures_util::future::BoxFuture;
 use node_setup::settings::Peer;
 use node_setup::tls::dial;
 use node_setup::tls::live::LiveTls;
-use rustls::ServerConfig;
 use tally::ids::NodeId;
-use tokio::net::TcpStream;
 
 #[derive(Clone)]
 pub(crate) struct PeerDialer {
@@ -61,14 +59,4 @@ impl Dial for PeerDialer {
             Ok(stream)
         })
     }
-}
-
-/// Runs the handshake on an accepted connection and returns the peer's identity. The caller sets a deadline.
-pub(crate) async fn accept_peer(
-    configuration: Arc<ServerConfig>,
-    stream: TcpStream,
-) -> io::Result<(BoxedIo, PeerIdentity)> {
-    let (stream, name) = dial::accept_peer(configuration, stream).await?;
-    let identity = PeerIdentity { cluster: name.cluster, node: name.node, edge: name.edge };
-    Ok((Box::new(stream), identity))
 }

@@ -57,7 +57,7 @@ pub(super) async fn serve<S, B>(
     remote: SocketAddr,
     shared: Arc<ListenerState<S>>,
     lane: Option<ConnectionLane>,
-    mut stopping: watch::Receiver<bool>,
+    stopping: watch::Receiver<bool>,
 ) where
     S: Service<Request<RequestBody>, Response = Response<B>, Error = Infallible>,
     S: Clone + Send + Sync + 'static,
@@ -72,6 +72,24 @@ pub(super) async fn serve<S, B>(
         shared.counters.handshake_failed();
         return;
     };
+    serve_established(accepted, remote, client, shared, lane, stopping).await;
+}
+
+/// Like [`serve`], for a connection whose handshake has ended.
+pub(super) async fn serve_established<S, B>(
+    accepted: HttpStream,
+    remote: SocketAddr,
+    client: IpAddr,
+    shared: Arc<ListenerState<S>>,
+    lane: Option<ConnectionLane>,
+    mut stopping: watch::Receiver<bool>,
+) where
+    S: Service<Request<RequestBody>, Response = Response<B>, Error = Infallible>,
+    S: Clone + Send + Sync + 'static,
+    S::Future: Send + 'static,
+    B: Body<Data = Bytes> + Send + Unpin + 'static,
+    B::Error: Into<BoxError>,
+{
     let HttpStream { mut stream, protocol, mut peer } = accepted;
     if let Some(ready) = shared.ready.as_deref().filter(|_| protocol == Protocol::Http1) {
         match ready::serve(stream, ready, &shared.limits, &shared.counters, lane.as_ref(), &mut stopping)

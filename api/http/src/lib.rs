@@ -53,6 +53,6 @@ pub use pacer::Pacer;
 pub use per_address::{AddressCounters, Share};
 pub use prepared::{Ready, ReadyRequest};
 pub use proxies::Proxies;
-pub use server::Server;
+pub use server::{Server, serve_forwarded};
 pub use tasks::{run_on, supervise};
 pub use threads::{ThreadStart, on_thread, on_threads};

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use http::{Request, Response};
 use http_body::Body;
 use tokio::net::TcpStream;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::task::JoinSet;
 use tower::Service;
 
@@ -20,7 +20,7 @@ use super::connection::{self, ListenerState};
 use super::handshakes::Handshakes;
 use super::lanes::Pool;
 use super::per_address::{AddressCounters, per_address_limit};
-use super::{Accept, BoxError, Counters, Lanes, Limits, Proxies, Ready, RequestBody};
+use super::{Accept, BoxError, Counters, HttpStream, Lanes, Limits, Plain, Proxies, Ready, RequestBody};
 
 /// Pause after `accept` fails for lack of descriptors or memory. An immediate retry would only burn CPU.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -118,12 +118,60 @@ impl Server {
             drop(listener);
         }
         admitter.stopping.send_replace(true);
-        let finished = async { while connections.join_next().await.is_some() {} };
-        if tokio::time::timeout(limits.shutdown_timeout, finished).await.is_err() {
-            tracing::info!(connections = connections.len(), "grace period ended; aborting open connections");
-            connections.shutdown().await;
-        }
+        finish(connections, limits.shutdown_timeout).await;
         Ok(())
+    }
+}
+
+/// Serves the connections that another listener has accepted and set up, until `stop` resolves.
+pub async fn serve_forwarded<S, B>(
+    mut forwarded: mpsc::Receiver<(HttpStream, SocketAddr)>,
+    limits: Limits,
+    counters: Arc<Counters>,
+    service: S,
+    stop: impl Future<Output = ()>,
+) where
+    S: Service<Request<RequestBody>, Response = Response<B>, Error = Infallible>,
+    S: Clone + Send + Sync + 'static,
+    S::Future: Send + 'static,
+    B: Body<Data = Bytes> + Send + Unpin + 'static,
+    B::Error: Into<BoxError>,
+{
+    let (accept, proxies) = (Arc::new(Plain), Proxies::default());
+    let shared =
+        Arc::new(ListenerState { accept, service, limits, ready: None, proxies, counters, handshakes: None });
+    let stopping = watch::Sender::new(false);
+    let mut connections = JoinSet::new();
+    let mut stop = std::pin::pin!(stop);
+    loop {
+        let (stream, remote) = tokio::select! {
+            biased;
+            () = stop.as_mut() => break,
+            Some(_ended) = connections.join_next() => continue,
+            Some(next) = forwarded.recv() => next,
+        };
+        if connections.len() >= limits.connections_max {
+            shared.counters.shed();
+            continue;
+        }
+        let open = Open::new(Arc::clone(&shared.counters));
+        let (shared, stopping) = (Arc::clone(&shared), stopping.subscribe());
+        connections.spawn(async move {
+            connection::serve_established(stream, remote, remote.ip(), shared, None, stopping).await;
+            drop(open);
+        });
+    }
+    drop(forwarded);
+    stopping.send_replace(true);
+    finish(connections, limits.shutdown_timeout).await;
+}
+
+/// Waits for the connections to end, and aborts them after the grace period.
+async fn finish(mut connections: JoinSet<()>, grace: Duration) {
+    let finished = async { while connections.join_next().await.is_some() {} };
+    if tokio::time::timeout(grace, finished).await.is_err() {
+        tracing::info!(connections = connections.len(), "grace period ended; aborting open connections");
+        connections.shutdown().await;
     }
 }
 

@@ -76,6 +76,7 @@ async fn backups_are_listed_and_pruned() {
 async fn remote_operator_is_limited_to_the_role_in_the_certificate() {
     let place = Workplace::init(1).await;
     let url = format!("https://127.0.0.1:{}", place.port + 3);
+    let peer_url = format!("https://127.0.0.1:{}", place.port + 2);
     // The node does not recognise this IPv4-mapped address as loopback, so it requires client certificates.
     let mapped = format!(
         "--set listeners.ops.address=[::ffff:127.0.0.1]:{} --set listeners.ops.url={url}",
@@ -84,13 +85,20 @@ async fn remote_operator_is_limited_to_the_role_in_the_certificate() {
     let _node = place.serve(&mapped).await;
     for (role, codes) in [("viewer", [0, 4, 1]), ("backup", [0, 0, 1]), ("admin", [0, 0, 0])] {
         place.ok(&format!("ca operator --dir c/ca --name siti-{role} --role {role} --out {role}")).await;
-        let flags = format!(
-            "--ops {url} --ca {role}/ca.pem --certificate {role}/operator.pem --key {role}/operator-key.pem"
-        );
-        for (verb, code) in ["node list", "backup b", "node resume"].into_iter().zip(codes) {
-            let ended = place.rakit(&format!("{verb} {flags}")).await.expect_code(code);
-            assert!(code == 0 || ended.stderr.contains("This needs the role"), "{ended:?}");
+        let identity =
+            format!("--ca {role}/ca.pem --certificate {role}/operator.pem --key {role}/operator-key.pem");
+        for url in [&url, &peer_url] {
+            for (verb, code) in ["node list", "backup b", "node resume"].into_iter().zip(codes) {
+                let ended = place.rakit(&format!("{verb} --ops {url} {identity}")).await.expect_code(code);
+                assert!(code == 0 || ended.stderr.contains("This needs the role"), "{ended:?}");
+            }
         }
+    }
+    // The peers' port admits no operator without an operator's certificate.
+    let of_node = " --certificate c/node-1/tls/peer.pem --key c/node-1/tls/peer-key.pem";
+    place.ok(&format!("status --ops {url} --ca c/ca/ca.pem{of_node}")).await;
+    for identity in ["", of_node] {
+        place.rakit(&format!("status --ops {peer_url} --ca c/ca/ca.pem{identity}")).await.expect_code(4);
     }
     assert!(place.logged("account=siti-admin").await.contains("request of an operator"));
 }

@@ -6,9 +6,10 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use api_http::{Accept, BoxedStream, HttpStream, Protocol, TlsMarker};
+use api_http::{Accept, BoxedStream, HttpStream, Protocol, Stream, TlsMarker};
 use futures_util::future::BoxFuture;
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::server::TlsStream;
 
 use super::identity::operator_account;
 use super::live::LiveTls;
@@ -47,19 +48,19 @@ impl Accept for TlsAccept {
             Side::Operators => &now.operators,
         };
         let acceptor = TlsAcceptor::from(Arc::clone(configuration));
-        Box::pin(async move {
-            let stream = acceptor.accept(connection).await?;
-            let (_, session) = stream.get_ref();
-            let http2 = session.alpn_protocol() == Some(b"h2");
-            let protocol = if http2 { Protocol::Http2 } else { Protocol::Http1 };
-            let mut peer = http::Extensions::new();
-            peer.insert(TlsMarker);
-            if let Some(account) =
-                session.peer_certificates().and_then(|chain| operator_account(chain.first()?))
-            {
-                peer.insert(account);
-            }
-            Ok(HttpStream { stream: Box::new(stream), protocol, peer })
-        })
+        Box::pin(async move { acceptor.accept(connection).await.map(http_stream) })
     }
+}
+
+/// Prepares a connection for HTTP. Its requests carry the account of the client's certificate, if that names one.
+pub(super) fn http_stream(stream: TlsStream<impl Stream>) -> HttpStream {
+    let (_, session) = stream.get_ref();
+    let http2 = session.alpn_protocol() == Some(b"h2");
+    let protocol = if http2 { Protocol::Http2 } else { Protocol::Http1 };
+    let mut peer = http::Extensions::new();
+    peer.insert(TlsMarker);
+    if let Some(account) = session.peer_certificates().and_then(|chain| operator_account(chain.first()?)) {
+        peer.insert(account);
+    }
+    HttpStream { stream: Box::new(stream), protocol, peer }
 }

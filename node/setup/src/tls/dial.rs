@@ -1,4 +1,4 @@
-//! Connections to other nodes.
+//! Connections at the peers' port: between nodes, and from operators.
 //!
 //! Invariant: a returned stream is connected to the requested node: the handshake checks the node id in the peer's
 //! certificate. If a peer stops acknowledging data, TCP detects that after one second.
@@ -7,17 +7,29 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rustls::{ClientConfig, ServerConfig};
+use api_contract::credentials::operator::OperatorAccount;
+use api_http::HttpStream;
+use rustls::ClientConfig;
+use rustls::server::Acceptor;
 use rustls_pki_types::{CertificateDer, ServerName};
 use tally::ids::NodeId;
 use tokio::net::TcpStream;
-use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
+use tokio_rustls::{LazyConfigAcceptor, TlsConnector, client, server};
 
-use super::faults;
+use super::accept::http_stream;
 use super::identity::NodeName;
+use super::{NodeTls, faults};
 
 /// Longest time that sent bytes may stay unacknowledged.
 const USER_TIMEOUT: Duration = Duration::from_secs(1);
+/// The server name that a node sends. It only tells nodes from operators: a node's identity is in its certificate.
+const PEER_NAME: &str = "rakit.invalid";
+
+/// An authenticated connection at the peers' port.
+pub enum Incoming {
+    Peer(Box<server::TlsStream<TcpStream>>, NodeName),
+    Operator(HttpStream),
+}
 
 /// Connects to the node `peer` at `address`, and runs the handshake. The caller sets a deadline.
 pub async fn connect_peer(
@@ -27,8 +39,7 @@ pub async fn connect_peer(
 ) -> io::Result<client::TlsStream<TcpStream>> {
     let stream = TcpStream::connect(address).await?;
     prepare(&stream)?;
-    // Any name will do: the verifier ignores host names, and the node id in the certificate is checked below.
-    let name = ServerName::try_from("rakit.invalid").map_err(io::Error::other)?;
+    let name = ServerName::try_from(PEER_NAME).map_err(io::Error::other)?;
     let stream = TlsConnector::from(configuration)
         .connect(name, stream)
         .await
@@ -43,16 +54,21 @@ pub async fn connect_peer(
     Ok(stream)
 }
 
-/// Runs the handshake on an accepted connection and returns the peer's name. The caller sets a deadline.
-pub async fn accept_peer(
-    configuration: Arc<ServerConfig>,
-    stream: TcpStream,
-) -> io::Result<(server::TlsStream<TcpStream>, NodeName)> {
-    prepare(&stream)?;
-    let stream = TlsAcceptor::from(configuration).accept(stream).await?;
-    let (_, session) = stream.get_ref();
+/// Runs the handshake on an accepted connection. The caller sets a deadline.
+pub async fn accept(tls: Arc<NodeTls>, stream: TcpStream) -> io::Result<Incoming> {
+    stream.set_nodelay(true)?;
+    let start = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
+    if start.client_hello().server_name() != Some(PEER_NAME) {
+        let stream = http_stream(start.into_stream(Arc::clone(&tls.operators)).await?);
+        // A node's certificate has every right at `ops`. Here it has none, because every edge reaches this port.
+        stream.peer.get::<OperatorAccount>().ok_or(io::ErrorKind::PermissionDenied)?;
+        return Ok(Incoming::Operator(stream));
+    }
+    let stream = start.into_stream(Arc::clone(&tls.peer_server)).await?;
+    let (socket, session) = stream.get_ref();
+    prepare(socket)?;
     let name = session.peer_certificates().and_then(first_name).ok_or(io::ErrorKind::PermissionDenied)?;
-    Ok((stream, name))
+    Ok(Incoming::Peer(Box::new(stream), name))
 }
 
 fn first_name(chain: &[CertificateDer<'_>]) -> Option<NodeName> {

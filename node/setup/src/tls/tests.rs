@@ -6,7 +6,7 @@ use std::path::Path;
 use tally::ids::NodeId;
 use tokio::net::TcpListener;
 
-use super::dial::{accept_peer, connect_peer};
+use super::dial::{Incoming, accept, connect_peer};
 use super::identity::NodeName;
 use super::live::LiveTls;
 use super::*;
@@ -41,14 +41,15 @@ fn handshake(
     expected: u64,
 ) -> (io::Result<()>, io::Result<NodeName>) {
     let client = NodeTls::load(client).expect("client files").peer_client;
-    let server = NodeTls::load(server).expect("server files").peer_server;
+    let server = Arc::new(NodeTls::load(server).expect("server files"));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("runtime");
     runtime.block_on(async {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("binds");
         let address = listener.local_addr().expect("bound").to_string();
         let accepting = async {
             let (stream, _) = listener.accept().await?;
-            accept_peer(server, stream).await.map(|(_, name)| name)
+            let Incoming::Peer(_, name) = accept(server, stream).await? else { panic!("an operator") };
+            Ok(name)
         };
         let dialing = connect_peer(client, NodeId(expected), &address);
         let (dialed, accepted) = tokio::join!(dialing, accepting);
