@@ -1,12 +1,14 @@
 //! Notifies the service manager (`sd_notify(3)`) of readiness, shutdown and liveness.
 //!
-//! Invariant: a watchdog ping is sent only after the Raft loop has responded, so the service manager restarts a stuck
-//! node. Without a service manager nothing is sent.
+//! Invariant: watchdog pings end when the process is frozen, or when the Raft loop stops responding. The service manager
+//! then restarts the node. Without a service manager nothing is sent.
 
+use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use cluster::Cluster;
+use parking_lot::Mutex;
 use sd_notify::NotifyState;
 use store::RocksEngine;
 use tokio::runtime::Runtime;
@@ -17,6 +19,10 @@ const START_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Startup counts as stuck if the process reads and writes fewer than this many bytes between two checks. The check
 /// itself reads about 100 bytes.
 const START_PROGRESS_BYTES_MIN: u64 = 4_096;
+/// A shorter watchdog timeout applies only to a frozen process. A Raft loop that does not respond gets this long.
+const RAFT_SILENCE_MAX: Duration = Duration::from_secs(20);
+const RAFT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+const PINGS_PER_TIMEOUT: u32 = 6;
 
 /// Reports what startup is waiting for, and extends the startup timeout.
 pub fn waiting(reason: &str) {
@@ -48,8 +54,15 @@ pub fn serving(cluster: &Cluster<RocksEngine>, runtime: &Runtime) {
     send_states(&[NotifyState::Ready, NotifyState::Status("serving")]);
     let mut microseconds = 0;
     if sd_notify::watchdog_enabled(false, &mut microseconds) {
-        let ping = move |cluster| ping_watchdog(cluster, Duration::from_micros(microseconds));
-        runtime.spawn(api_http::supervise("watchdog pings", cluster.clone(), ping));
+        let timeout = Duration::from_micros(microseconds);
+        let responded = Arc::new(Mutex::new(Instant::now()));
+        let check = |(cluster, responded)| check_raft(cluster, responded);
+        runtime.spawn(api_http::supervise("raft check", (cluster.clone(), Arc::clone(&responded)), check));
+        // The pings have a thread of their own, so that no load on a runtime delays them.
+        let pings = std::thread::Builder::new().name("rakit-watchdog".into());
+        if let Err(error) = pings.spawn(move || ping_watchdog(&responded, timeout)) {
+            tracing::error!(%error, "cannot start the watchdog pings; the service manager will restart the node");
+        }
     }
 }
 
@@ -67,15 +80,25 @@ fn send_states(what: &[NotifyState<'_>]) {
     }
 }
 
-/// Sends watchdog pings. `timeout` is the service manager's watchdog timeout; Raft must respond within half of it.
-async fn ping_watchdog(cluster: Cluster<RocksEngine>, timeout: Duration) {
-    let pause = timeout / 2;
+/// Records when the Raft loop last responded.
+async fn check_raft(cluster: Cluster<RocksEngine>, responded: Arc<Mutex<Instant>>) {
     while cluster.failure().is_none() {
-        if cluster.is_responsive(pause).await {
-            send_states(&[NotifyState::Watchdog]);
+        if cluster.is_responsive(RAFT_SILENCE_MAX / 2).await {
+            *responded.lock() = Instant::now();
         } else {
-            tracing::error!("Raft does not respond; skipping the watchdog ping");
+            tracing::error!("Raft does not respond; the service manager will restart the node");
         }
-        tokio::time::sleep(pause / 2).await;
+        tokio::time::sleep(RAFT_CHECK_INTERVAL).await;
+    }
+}
+
+/// Sends watchdog pings until the process ends. `timeout` is the service manager's watchdog timeout.
+fn ping_watchdog(responded: &Mutex<Instant>, timeout: Duration) {
+    let grace = RAFT_SILENCE_MAX.saturating_sub(timeout).max(2 * RAFT_CHECK_INTERVAL);
+    loop {
+        if responded.lock().elapsed() < grace {
+            send_states(&[NotifyState::Watchdog]);
+        }
+        std::thread::park_timeout((timeout / PINGS_PER_TIMEOUT).min(RAFT_CHECK_INTERVAL));
     }
 }
