@@ -6,6 +6,7 @@
 use std::convert::Infallible;
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
 
 use api_contract::error::{Code, Problem};
@@ -19,8 +20,8 @@ use api_reads::slots::address_busy;
 use api_site::publisher::Front;
 use axum::Router;
 use axum::body::{Body, HttpBody as _};
-use axum::http::header::{AUTHORIZATION, STRICT_TRANSPORT_SECURITY};
-use axum::http::{HeaderValue, Method, Request};
+use axum::http::header::{AUTHORIZATION, CONNECTION, STRICT_TRANSPORT_SECURITY};
+use axum::http::{HeaderMap, HeaderValue, Method, Request, Uri};
 use axum::response::{IntoResponse as _, Response};
 use futures_util::future::BoxFuture;
 use tokio::runtime::Handle;
@@ -46,6 +47,7 @@ struct Routes {
     officer: OfficerService,
     officers_runtime: Handle,
     known_runtime: Handle,
+    has_seen_session: AtomicBool,
     /// The queues of requests for the officers' routes that show no valid session. A flood of one kind delays no other.
     health_checks: Queue,
     sign_ins: Queue,
@@ -77,11 +79,17 @@ impl OriginService {
             officer: OfficerService::new(api, officer::router(api)),
             officers_runtime,
             known_runtime,
+            has_seen_session: AtomicBool::new(false),
             health_checks: Queue::default(),
             sign_ins: Queue::default(),
             from_known_addresses: Queue::default(),
             others: Queue::default(),
         }))
+    }
+
+    /// Whether a signed-in client has called the officers' routes since the last call of this function.
+    pub fn take_session_activity(&self) -> bool {
+        self.0.has_seen_session.swap(false, Ordering::Relaxed)
     }
 }
 
@@ -93,6 +101,19 @@ fn is_for_officers(method: &Method, path: &str, has_token: bool) -> bool {
         _ => false,
     };
     has_token || !is_public_method || OFFICERS_PATHS.iter().any(|root| is_below(path, root))
+}
+
+/// Whether this is a request of the entry app with credentials that no other follows: the sign-in, the worker's script
+/// or its copy of the page, or a module that is loaded later.
+///
+/// Browsers give such requests a connection of their own. It is closed, so that the app can reach another machine with a
+/// new one when its usual connection is silent (`server.js`).
+fn ends_spare_connection(uri: &Uri, headers: &HeaderMap) -> bool {
+    match uri.path().strip_prefix("/entri/") {
+        None => uri.query() == Some("app=entry"),
+        Some("") => headers.get("sec-fetch-dest").is_some_and(|destination| destination == "empty"),
+        Some(file) => file == "sw.js" || file.ends_with("/sms.js") || uri.query().is_some(),
+    }
 }
 
 impl Routes {
@@ -121,6 +142,7 @@ impl Routes {
         let (headers, path) = (request.headers(), request.uri().path());
         if lane == Lane::Priority || auth::has_local_session(self.api.0.ports.queries.as_ref(), headers) {
             api_http::promote(request.extensions());
+            self.has_seen_session.store(true, Ordering::Relaxed);
             None
         } else if path == health::READY {
             Some(&self.health_checks)
@@ -181,7 +203,11 @@ impl Service<Request<RequestBody>> for OriginService {
     fn call(&mut self, request: Request<RequestBody>) -> Self::Future {
         let routes = Arc::clone(&self.0);
         Box::pin(async move {
+            let is_last = ends_spare_connection(request.uri(), request.headers());
             let mut response = routes.answer(request).await;
+            if is_last {
+                response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+            }
             response.headers_mut().insert(STRICT_TRANSPORT_SECURITY, HeaderValue::from_static(HSTS));
             Ok(response)
         })

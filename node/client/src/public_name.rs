@@ -7,9 +7,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use api_contract::client::{Transport as _, TransportError};
+use api_contract::dto::status::Status;
+use api_contract::routes::PublicCall;
 use bytes::Bytes;
 use node_setup::failure::Failure;
 use node_setup::{text, tls};
+use tokio::net::TcpStream;
 
 use crate::transport::HttpTransport;
 use crate::web;
@@ -42,6 +45,23 @@ impl PublicName {
         let lookup = tokio::net::lookup_host(format!("{}:{}", self.host, self.port));
         let found = tokio::time::timeout(self.patience, lookup).await??;
         Ok(found.collect::<BTreeSet<_>>().into_iter().take(ADDRESSES_MAX).collect())
+    }
+
+    /// Whether an attempt to connect gets no answer, not even a refusal.
+    pub async fn is_silent(&self, address: SocketAddr) -> bool {
+        match tokio::time::timeout(self.patience, TcpStream::connect(address)).await {
+            Ok(Ok(_)) => false,
+            Ok(Err(error)) => error.kind() != io::ErrorKind::ConnectionRefused,
+            Err(_elapsed) => true,
+        }
+    }
+
+    /// Whether the status at an address names another cluster than `own`. The officers' listener wants a token for the
+    /// status, so only a name that also serves readers shows its cluster.
+    pub async fn has_other_cluster(&self, address: SocketAddr, own: &str) -> bool {
+        let answer = self.get(address, PublicCall::GetStatus.route().path).await.ok();
+        let status = answer.and_then(|answer| serde_json::from_slice::<Status>(answer.body()).ok());
+        status.is_some_and(|status| status.cluster != own)
     }
 
     /// Sends a GET request on a new connection. Only a refused certificate is a permanent error.

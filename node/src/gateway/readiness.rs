@@ -45,6 +45,14 @@ impl Gateway {
         checks.find(|check| check.failure.is_some()).map(|check| check.name)
     }
 
+    /// Whether this node has lost its leader, and this many unreachable machines could be a majority without it.
+    pub(crate) fn is_isolated_from(&self, machines: usize) -> bool {
+        let members = self.cluster.status().members;
+        let voters = members.iter().filter(|one| one.member.role == cluster::MemberRole::Voter).count();
+        let lacks_leader = |check: &HealthCheck| check.name == "leader" && check.failure.is_some();
+        machines > voters / 2 && self.officer_checks().iter().any(lacks_leader)
+    }
+
     fn not_draining(&self) -> HealthCheck {
         let draining = self.cluster.is_draining();
         Self::check("draining", !draining, texts::node_draining)

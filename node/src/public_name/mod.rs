@@ -81,8 +81,10 @@ pub(crate) fn serve(
     };
     let (open, is_open) = watch::channel(false);
     let name = PublicName::new(url, gate::PROBE_MAX)?;
+    let service = OriginService::new(api, threads.officers.clone(), threads.known.clone());
     let gate = Gate {
         gateway: gateway.clone(),
+        origin: service.clone(),
         tls: Arc::clone(tls),
         name,
         open,
@@ -95,7 +97,6 @@ pub(crate) fn serve(
     let lanes =
         |priority_max| Arc::new(Lanes::new(threads.officers.clone(), priority_max, threads.known.clone()));
     let https_lanes = lanes(shares.https_officers);
-    let service = OriginService::new(api, threads.officers.clone(), threads.known.clone());
     let count = settings.limits.public_threads;
     let connections_max = shares.https_readers.div_ceil(count);
     // Eviction bounds the unfinished handshakes. With fewer slots, stalled handshakes could take them all.

@@ -7,8 +7,7 @@ use api_contract::client::Call;
 use api_contract::conditions::address_fault;
 use api_contract::conditions::readiness::{self, AddressProbe, Check, Evidence, Probe, State};
 use api_contract::dto::readiness::Readiness;
-use api_contract::dto::status::Status;
-use api_contract::routes::{OfficerCall, PublicCall};
+use api_contract::routes::OfficerCall;
 use node_client::operator::{Operator, OperatorClient, block_on};
 use node_client::output::Output;
 use node_client::public_name::PublicName;
@@ -131,10 +130,7 @@ async fn visit(name: &PublicName, address: SocketAddr, facts: &Readiness) -> Add
     if !app.status().is_success() || !String::from_utf8_lossy(app.body()).contains("/entri/") {
         return wrong(format!("/entri/: HTTP {}", app.status().as_u16()));
     }
-    // The officers' listener wants a token for the status, so only a name that also serves readers shows its cluster.
-    let status = name.get(address, PublicCall::GetStatus.route().path).await.ok();
-    let status = status.and_then(|answer| serde_json::from_slice::<Status>(answer.body()).ok());
-    if status.is_some_and(|status| status.cluster != facts.cluster.cluster) {
+    if name.has_other_cluster(address, &facts.cluster.cluster).await {
         return wrong(text!("klaster lain yang menjawab", "another cluster answers"));
     }
     let node = app.headers().get("rakit-node").and_then(|node| node.to_str().ok()?.parse().ok());
