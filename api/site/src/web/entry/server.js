@@ -6,11 +6,15 @@ import { noteServerTime } from "./clock.js";
 const READ_MS_MAX = 12_000;
 const WRITE_MS_MAX = 25_000;
 const UPLOAD_MS_MAX = 180_000;
+/** After this long without a response, a repeatable call is also sent over a second connection. */
+const SECOND_TRY_MS = 3000;
 /** The upload nodes are skipped for `SKIP_MS` once the app's own host has taken this many photos in a row instead. */
 const FALLBACKS_MIN = 2;
 const SKIP_MS = 10 * 60 * 1000;
 
 let answered = null;
+/** Browsers keep separate connections for requests with and without credentials. These two values choose between them. */
+const pools = ["omit", "same-origin"];
 let fallbacks = 0;
 let skipUntil = 0;
 const modules = {};
@@ -32,12 +36,47 @@ async function bodyOf(response, wantsText) {
   }
 }
 
+/**
+ * Fetches over the connection that last worked, and after a pause also over the other. A browser needs up to 20 s to give
+ * up a connection to a machine without power. A new connection reaches another machine.
+ * @param {string} path
+ * @param {RequestInit & {signal: AbortSignal}} options
+ * @returns {Promise<Response>}
+ */
+function fetchEither(path, options) {
+  const [usual, other] = pools;
+  const aborts = [new AbortController(), new AbortController()];
+  options.signal.addEventListener("abort", () => aborts.forEach((abort) => abort.abort()));
+  return new Promise((resolve, reject) => {
+    let running = 0;
+    const start = (place, more) => {
+      running += 1;
+      fetch(path, { ...options, ...more, signal: aborts[place].signal }).then((response) => {
+        clearTimeout(timer);
+        aborts[1 - place].abort();
+        if (place === 1) pools.splice(0, 2, other, usual);
+        resolve(response);
+      }, (error) => {
+        clearTimeout(timer);
+        running -= 1;
+        if (running === 0) reject(error);
+      });
+    };
+    // With the cache, the second request would wait for the first.
+    const timer = setTimeout(() => start(1, { credentials: other, cache: "no-store" }), SECOND_TRY_MS);
+    start(0, { credentials: usual });
+  });
+}
+
 /** Returns {status, body, retryAfterMs, replay}, or null without a response. The outcome is then unknown. */
 async function ask(path, options, deadlineMs) {
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), deadlineMs);
   try {
-    const response = await fetch(path, { cache: "no-store", ...options, signal: abort.signal, credentials: path.includes("?app=") ? "same-origin" : "omit", redirect: "error" });
+    const needsCookie = path.includes("?app=");
+    const repeatable = !needsCookie && (!options.method || options.headers["Idempotency-Key"]);
+    const all = { cache: "no-store", ...options, signal: abort.signal, credentials: needsCookie ? "same-origin" : pools[0], redirect: "error" };
+    const response = await (repeatable ? fetchEither(path, all) : fetch(path, all));
     noteServerTime(response.headers.get("Date"));
     const body = await bodyOf(response, path.startsWith("/log/"));
     // A truncated body counts as none.
