@@ -4,6 +4,7 @@
 //! English messages (see [`messages`]).
 #![forbid(unsafe_code)]
 
+pub mod acme_record;
 pub mod blueprint;
 #[cfg(feature = "bucket")]
 pub mod bucket;

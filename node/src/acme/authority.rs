@@ -20,7 +20,7 @@ use node_setup::tls::validity::now_s;
 use rustls_pki_types::PrivatePkcs8KeyDer;
 use tally::ids::{hex, unhex};
 
-use super::record::RETRY_AFTER_S_MAX;
+use node_setup::acme_record::RETRY_AFTER_S_MAX;
 
 /// How an order is polled while the authority validates the name, and while it signs.
 const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.5).timeout(Duration::from_mins(2));

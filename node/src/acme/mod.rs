@@ -4,7 +4,6 @@
 //! node answers the challenge and serves the certificate.
 
 mod authority;
-mod record;
 mod replica;
 
 use std::sync::Arc;
@@ -22,7 +21,7 @@ use tokio::runtime::Handle;
 use tokio::time::timeout;
 
 use authority::Authority;
-use record::{Certificate, Step};
+use node_setup::acme_record::{Certificate, Record, Step};
 pub(crate) use replica::Replica;
 
 /// Interval at which a node reads its peers' records.
@@ -135,7 +134,7 @@ async fn ask_window(replica: &Replica, authority: &Authority) {
         tracing::debug!(%error, "the authority suggests no time for the renewal");
     }
     let (window, retry_after_s) = answer.ok().unzip();
-    let follow = |record: &mut record::Record| {
+    let follow = |record: &mut Record| {
         let Some(certificate) = &mut record.certificate else { return };
         if let Some(window) = window {
             certificate.follow_window(window, now_s(), getrandom::u32().unwrap_or_default());

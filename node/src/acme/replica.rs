@@ -15,9 +15,7 @@ use node_setup::tls::live::LiveTls;
 use node_setup::tls::validity::{self, now_s};
 use store::RocksEngine;
 
-use super::record::{Certificate, Record};
-
-const FILE: &str = "acme.json";
+use node_setup::acme_record::{Certificate, FILE, Record};
 
 /// Only one task may change it.
 pub(crate) struct Replica {
