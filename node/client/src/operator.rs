@@ -2,6 +2,7 @@
 //!
 //! Invariant: plain HTTP is used only for an `http` URL (loopback). TLS uses a certificate of this cluster.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -25,6 +26,11 @@ pub struct Operator {
 pub type OperatorClient = Client<HttpTransport>;
 
 impl Operator {
+    /// Selects the cluster of a context file. Each call reads the file again.
+    pub fn of_context(file: PathBuf) -> Self {
+        Self { target: Target::of_context(file) }
+    }
+
     /// URLs of the ops listeners, with the node's number where it is known.
     pub fn endpoints(&self) -> Result<Vec<(Option<u64>, String)>, Failure> {
         Ok(self.target.context(Listener::Ops)?.nodes.into_iter().map(|node| (node.id, node.ops)).collect())

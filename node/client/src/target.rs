@@ -21,7 +21,7 @@ pub enum Listener {
 pub const RARE_OPTIONS: std::ops::RangeInclusive<usize> = 901..=908;
 
 /// The command-line options that select a cluster.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 #[command(group = ArgGroup::new("urls").multiple(true).conflicts_with("cluster"))]
 pub struct Target {
     /// A context.json or cluster.json; default: found automatically. More ways: rakit --help
@@ -88,6 +88,10 @@ impl Listener {
 }
 
 impl Target {
+    pub(crate) fn of_context(file: PathBuf) -> Self {
+        Self { cluster: Some(file), ..Self::default() }
+    }
+
     /// The nodes' URLs for this kind of listener, and the files needed to connect to them.
     pub(crate) fn context(&self, listener: Listener) -> Result<Context, Failure> {
         let flag = listener.flag();

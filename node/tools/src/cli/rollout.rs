@@ -3,6 +3,7 @@
 //! Invariant: nothing changes without `--apply` or `--back`. Repeating the command resumes the rollout.
 
 use std::path::PathBuf;
+use std::process::Command;
 use std::time::Duration;
 
 use api_contract::conditions::{Condition, Kind, Severity};
@@ -24,6 +25,7 @@ use crate::rollout::{
     StateFile,
 };
 
+const SETTLE_S: u64 = 5;
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// After a pause longer than this, a rollout of settings or certificates needs `--resume` to continue. The operator may
 /// want to roll out a newer change instead, and resuming skips the finished nodes.
@@ -80,7 +82,7 @@ pub struct Arguments {
     pause_after: Option<u16>,
     /// Seconds between draining a node and restarting it, for load balancers to notice
     /// | Detik antara mengistirahatkan dan menyalakan ulang simpul, agar penyeimbang beban memperhatikan
-    #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u64).range(0..=3_600))]
+    #[arg(long, value_name = "SECONDS", default_value_t = SETTLE_S, value_parser = clap::value_parser!(u64).range(0..=3_600))]
     settle: u64,
     /// Seconds to wait for a node to come back, or for the others to be healthy
     /// | Detik menunggu simpul kembali, atau yang lain sehat
@@ -102,6 +104,63 @@ enum RolloutKind {
 
 /// Exits 3 if the rollout halts, 4 if no node responds, 5 if the request is impossible.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
+    let script = arguments.restart.clone().unwrap_or_default();
+    let command = move |_: &str| {
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &script]);
+        shell
+    };
+    let restarter =
+        Restarter { command: Box::new(command), patience: Duration::from_secs(arguments.patience) };
+    let Some((outcome, rollout)) = roll_out(arguments, restarter, output)? else { return Ok(()) };
+    let finished = outcome == RolloutOutcome::Finished;
+    let done: Vec<u64> = rollout.done.iter().map(|node| node.0).collect();
+    output.answer(&json!({"finished": finished, "done": done}), || {
+        if finished {
+            text!("selesai", "finished")
+        } else {
+            text!(
+                "berhenti seperti diminta; perintah yang sama meneruskan",
+                "stopped as asked; the same command goes on"
+            )
+        }
+    });
+    Ok(())
+}
+
+/// Starts or resumes the rollout of a release, or without one of settings. Prints only its progress.
+pub(super) fn apply(
+    operator: &Operator,
+    release: Option<&str>,
+    state: StateFile,
+    restarter: Restarter,
+    output: &Output,
+) -> Result<(), Failure> {
+    let arguments = Arguments {
+        plan: false,
+        apply: true,
+        back: false,
+        what: if release.is_some() { RolloutKind::Release } else { RolloutKind::Settings },
+        release: release.map(str::to_owned),
+        restart: None,
+        state: state.0,
+        resume: true,
+        start_over: false,
+        pause_after: None,
+        settle: SETTLE_S,
+        patience: restarter.patience.as_secs(),
+        ignored: IgnoredConditions::default(),
+        operator: operator.clone(),
+    };
+    roll_out(&arguments, restarter, output).map(drop)
+}
+
+/// Returns `None` after it has shown the plan.
+fn roll_out(
+    arguments: &Arguments,
+    restarter: Restarter,
+    output: &Output,
+) -> Result<Option<(RolloutOutcome, Rollout)>, Failure> {
     block_on(async {
         let mut poller = NodePoller::new(&arguments.operator)?.ignoring(&arguments.ignored);
         let file = StateFile(arguments.state.clone());
@@ -127,11 +186,10 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         }
         let Some(lock) = lock else {
             show(&rollout, &survey, output);
-            return Ok(());
+            return Ok(None);
         };
-        let restarter = Restarter { command: arguments.restart.clone().unwrap_or_default(), patience };
         let remote = Remote::new(poller, restarter, file.clone(), lock, output.clone());
-        execute(arguments, remote, rollout, &file, output).await
+        execute(arguments, remote, rollout, &file).await.map(Some)
     })
 }
 
@@ -250,8 +308,7 @@ async fn execute(
     mut remote: Remote,
     mut rollout: Rollout,
     file: &StateFile,
-    output: &Output,
-) -> Result<(), Failure> {
+) -> Result<(RolloutOutcome, Rollout), Failure> {
     let pace = RolloutTiming {
         settle: Duration::from_secs(arguments.settle),
         patience: Duration::from_secs(arguments.patience),
@@ -265,22 +322,10 @@ async fn execute(
         _ = asked => Err(rollout::abort(&mut remote, &mut rollout).await),
     };
     let ended = ended.map_err(|error| failure(&error))?;
-    let finished = ended == RolloutOutcome::Finished;
-    if finished {
+    if ended == RolloutOutcome::Finished {
         file.finish(&rollout)?;
     }
-    let done: Vec<u64> = rollout.done.iter().map(|node| node.0).collect();
-    output.answer(&json!({"finished": finished, "done": done}), || {
-        if finished {
-            text!("selesai", "finished")
-        } else {
-            text!(
-                "berhenti seperti diminta; perintah yang sama meneruskan",
-                "stopped as asked; the same command goes on"
-            )
-        }
-    });
-    Ok(())
+    Ok((ended, rollout))
 }
 
 /// The signals that stop the command: from the keyboard, a supervisor or a closed terminal.

@@ -12,6 +12,7 @@ mod survey;
 
 pub use check::{conditions_without, current_conditions};
 pub(crate) use check::{gated, of_member};
+pub(crate) use nodes::host_of;
 pub use nodes::{Answers, IgnoredConditions, NodeAddress, NodePoller};
 pub use sites::SiteReport;
 pub use survey::{NodeReport, Peer, Survey};

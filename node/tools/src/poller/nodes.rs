@@ -341,7 +341,7 @@ fn describe_error(error: ClientError) -> String {
 }
 
 /// The host of `host:port`. Also accepts an IPv6 address in brackets.
-fn host_of(address: &str) -> &str {
+pub(crate) fn host_of(address: &str) -> &str {
     let host = address.split('/').next().unwrap_or(address);
     host.rsplit_once(':').map_or(host, |(host, _)| host).trim_matches(['[', ']'])
 }

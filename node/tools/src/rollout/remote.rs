@@ -26,10 +26,9 @@ use crate::poller::{NodePoller, Survey};
 
 const HOOK_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-#[derive(Clone, Debug)]
 pub struct Restarter {
-    /// A command for `sh -c`.
-    pub command: String,
+    /// Builds the hook for a node's host.
+    pub command: Box<dyn Fn(&str) -> Command + Send + Sync>,
     pub patience: Duration,
 }
 
@@ -57,9 +56,8 @@ impl Remote {
 
     async fn run_hook(&self, node: NodeId, release: Option<&str>) -> Result<(), String> {
         let found = self.poller.address_of(node).ok_or("no address of this node is known")?;
-        let mut hook = Command::new("sh");
-        hook.args(["-c", &self.restarter.command])
-            .env("RAKIT_NODE", node.0.to_string())
+        let mut hook = (self.restarter.command)(&found.host);
+        hook.env("RAKIT_NODE", node.0.to_string())
             .env("RAKIT_HOST", &found.host)
             .env("RAKIT_OPS", &found.ops)
             .env("RAKIT_RELEASE", release.unwrap_or_default())

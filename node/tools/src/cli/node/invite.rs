@@ -29,50 +29,27 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Arguments {
     #[command(flatten)]
-    operator: Operator,
+    pub(in crate::cli) operator: Operator,
     /// Directory of the certificate authority
     /// | Direktori otoritas sertifikat
     #[arg(long, value_name = "DIR")]
-    ca_dir: PathBuf,
+    pub(in crate::cli) ca_dir: PathBuf,
     /// File for the invitation; take it to the new node and run `rakit join` there
     /// | Berkas undangan; bawa ke simpul baru dan jalankan `rakit join` di sana
     #[arg(long, value_name = "FILE")]
-    out: PathBuf,
+    pub(in crate::cli) out: PathBuf,
     /// An edge node: reads only
     /// | Simpul tepi: hanya membaca
     #[arg(long)]
-    edge: bool,
+    pub(in crate::cli) edge: bool,
     /// Minutes the invitation lasts
     /// | Menit berlakunya undangan
     #[arg(long, value_name = "N", default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=1440))]
-    minutes: u32,
+    pub(in crate::cli) minutes: u32,
 }
 
 pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    let mut authority = Authority::open(&arguments.ca_dir)?;
-    if Authority::predecessor(&arguments.ca_dir)?.is_some() {
-        output.note(&text!(
-            "pergantian otoritas sedang berjalan: simpul baru hanya diterima oleh simpul yang sudah punya ca.pem terbaru",
-            "a rotation of the authority is under way: only nodes with the current ca.pem accept the new node"
-        ));
-    }
-    // Only one node stores the invitation, so all calls go to the first node that responds.
-    let clients = arguments.operator.each(CALL_MAX)?;
-    let (id, edge) = block_on(async {
-        let (client, officer_url) = reachable(&clients, &authority).await?;
-        let (cluster, certificate) = (hex(&authority.cluster), authority.certificate_pem());
-        let file = InvitationFile::new(cluster, arguments.edge, officer_url, certificate)?;
-        let secret_sha256 = hex(&<[u8; 32]>::from(Sha256::digest(file.secret.as_bytes())));
-        let valid_s = arguments.minutes * 60;
-        let body = InvitationBody { secret_sha256, valid_s };
-        let invitation = client.invite(&body).await.map_err(CallError::from)?.value.id;
-        let result = wait(client, &invitation, arguments, &mut authority, &file, output).await;
-        if result.is_err() {
-            // Best effort: the invitation expires anyway.
-            drop(client.withdraw(&invitation).await);
-        }
-        result
-    })?;
+    let (id, edge) = block_on(invite(arguments, output))?;
     output.answer(&json!({"id": id, "edge": edge}), || {
         if edge {
             text!("simpul {id} bergabung sebagai simpul tepi", "node {id} has joined as an edge")
@@ -84,6 +61,32 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         }
     });
     Ok(())
+}
+
+/// Writes the invitation, and waits until a node has joined with it. Returns its id, and whether it is an edge.
+pub(in crate::cli) async fn invite(arguments: &Arguments, output: &Output) -> Result<(u64, bool), Failure> {
+    let mut authority = Authority::open(&arguments.ca_dir)?;
+    if Authority::predecessor(&arguments.ca_dir)?.is_some() {
+        output.note(&text!(
+            "pergantian otoritas sedang berjalan: simpul baru hanya diterima oleh simpul yang sudah punya ca.pem terbaru",
+            "a rotation of the authority is under way: only nodes with the current ca.pem accept the new node"
+        ));
+    }
+    // Only one node stores the invitation, so all calls go to the first node that responds.
+    let clients = arguments.operator.each(CALL_MAX)?;
+    let (client, officer_url) = reachable(&clients, &authority).await?;
+    let (cluster, certificate) = (hex(&authority.cluster), authority.certificate_pem());
+    let file = InvitationFile::new(cluster, arguments.edge, officer_url, certificate)?;
+    let secret_sha256 = hex(&<[u8; 32]>::from(Sha256::digest(file.secret.as_bytes())));
+    let valid_s = arguments.minutes * 60;
+    let body = InvitationBody { secret_sha256, valid_s };
+    let invitation = client.invite(&body).await.map_err(CallError::from)?.value.id;
+    let result = wait(client, &invitation, arguments, &mut authority, &file, output).await;
+    if result.is_err() {
+        // Best effort: the invitation expires anyway.
+        drop(client.withdraw(&invitation).await);
+    }
+    result
 }
 
 /// Finds the first node that responds and has an officer listener. Returns its client and its officer URL.

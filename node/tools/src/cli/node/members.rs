@@ -20,6 +20,19 @@ const REACH_MAX: Duration = Duration::from_secs(10);
 const REACH_PAUSE: Duration = Duration::from_millis(100);
 
 pub(super) fn promote(id: u64, risk: SiteRisk, operator: &Operator, output: &Output) -> Result<(), Failure> {
+    make_voter(id, risk, operator, output)?;
+    output.answer(&json!({"id": id, "role": "voter"}), || {
+        text!("simpul {id} kini memberi suara", "node {id} votes now")
+    });
+    Ok(())
+}
+
+pub(in crate::cli) fn make_voter(
+    id: u64,
+    risk: SiteRisk,
+    operator: &Operator,
+    output: &Output,
+) -> Result<(), Failure> {
     let client = operator.any(CHANGE_MAX)?;
     block_on(async {
         let member = reachable_member(&client, id).await?;
@@ -32,12 +45,9 @@ pub(super) fn promote(id: u64, risk: SiteRisk, operator: &Operator, output: &Out
             officer_url: member.officer_url,
             public_url: member.public_url,
         };
-        Ok(client.add_member(&member).await.map_err(CallError::from)?)
-    })?;
-    output.answer(&json!({"id": id, "role": "voter"}), || {
-        text!("simpul {id} kini memberi suara", "node {id} votes now")
-    });
-    Ok(())
+        client.add_member(&member).await.map_err(CallError::from)?;
+        Ok(())
+    })
 }
 
 pub(super) fn remove(
@@ -94,7 +104,7 @@ pub(super) fn replace(
 }
 
 /// The addresses to change. Omitted ones keep their value.
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Default, clap::Args)]
 pub(in crate::cli) struct Addresses {
     /// Where its peers reach it (HOST:PORT)
     /// | Alamat bagi simpul lain (HOST:PORT)
@@ -110,7 +120,26 @@ pub(in crate::cli) struct Addresses {
     public: Option<String>,
 }
 
+impl Addresses {
+    pub(in crate::cli) fn of_officer(url: String) -> Self {
+        Self { officer: Some(url), ..Self::default() }
+    }
+}
+
 pub(super) fn move_to(
+    id: u64,
+    addresses: &Addresses,
+    operator: &Operator,
+    output: &Output,
+) -> Result<(), Failure> {
+    change_addresses(id, addresses, operator, output)?;
+    output.answer(&json!({"id": id, "moved": true}), || {
+        text!("alamat simpul {id} diganti", "the addresses of node {id} are changed")
+    });
+    Ok(())
+}
+
+pub(in crate::cli) fn change_addresses(
     id: u64,
     addresses: &Addresses,
     operator: &Operator,
@@ -134,12 +163,9 @@ pub(super) fn move_to(
             officer_url: chosen(&addresses.officer, known.officer_url),
             public_url: chosen(&addresses.public, known.public_url),
         };
-        Ok(client.move_member(&member).await.map_err(CallError::from)?)
-    })?;
-    output.answer(&json!({"id": id, "moved": true}), || {
-        text!("alamat simpul {id} diganti", "the addresses of node {id} are changed")
-    });
-    Ok(())
+        client.move_member(&member).await.map_err(CallError::from)?;
+        Ok(())
+    })
 }
 
 pub(super) fn replace_key(id: Option<u64>, operator: &Operator, output: &Output) -> Result<(), Failure> {

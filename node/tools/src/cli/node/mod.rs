@@ -1,9 +1,9 @@
 //! `rakit node`: membership changes.
 
-mod invite;
+pub(super) mod invite;
 mod list;
-mod members;
-mod sites;
+pub(super) mod members;
+pub(super) mod sites;
 
 use std::time::Duration;
 

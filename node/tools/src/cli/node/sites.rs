@@ -45,7 +45,7 @@ pub(in crate::cli) struct PreferArguments {
     operator: Operator,
 }
 
-#[derive(Clone, Copy, Debug, Args)]
+#[derive(Clone, Copy, Debug, Default, Args)]
 pub(in crate::cli) struct SiteRisk {
     /// Go on even if the count then does not survive the loss of a site
     /// | Meneruskan walau penghitungan lalu tidak bertahan bila satu lokasi hilang
