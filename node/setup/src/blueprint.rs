@@ -3,6 +3,7 @@
 //! ```text
 //! DIR/ca/                       the certificate authority
 //! DIR/context.json              where commands find the cluster
+//! DIR/operator/                 the certificate of those commands, if the nodes serve a public name
 //! DIR/node-N/rakit.toml         settings of the node with number N
 //! DIR/node-N/tls/               its certificates
 //! DIR/node-N/data/              its data
@@ -28,8 +29,6 @@ const PORTS_PER_NODE: u16 = 10;
 /// Offset between the local ports of consecutive SSH tunnels. Each tunnel leads to one machine's ops listener.
 const PORTS_PER_TUNNEL: u16 = 100;
 const NODES_MAX: usize = 9;
-/// The addresses from which a proxy on the node's own machine connects.
-const LOOPBACK: &str = "127.0.0.1, ::1";
 
 /// Initialises a new node's data directory. Returns the node's incarnation identifier.
 pub type CreateData = fn(&Path, NodeName) -> Result<[u8; 16], Failure>;
@@ -70,16 +69,21 @@ pub struct NodeEndpoints {
 }
 
 impl Blueprint {
-    /// Sets the nodes up for a proxy on their machines, which serves readers and officers as `https://domain`.
-    pub fn behind_proxy(self, domain: &str) -> Result<Self, Failure> {
+    /// Makes the nodes serve readers and officers as `https://domain`, with a certificate from `acme_directory`.
+    pub fn under_name(self, domain: &str, acme_directory: &str) -> Result<Self, Failure> {
+        if self.hosts.iter().any(|host| host.trim_end_matches('.').eq_ignore_ascii_case(domain)) {
+            return Err(Failure::usage(text!(
+                "--host {domain}: itu nama publik, yang dipakai semua mesin; sebutkan nama lain atau alamat IP mesinnya",
+                "--host {domain}: that is the public name, which all machines share; give the machine's own name or IP address"
+            )));
+        }
         let url = format!("https://{domain}");
         let mut model = self.settings(0)?;
-        let Listeners { public, officer, .. } = &mut model.listeners;
-        public.url.clone_from(&url);
-        for listener in officer.iter_mut().chain([public]) {
-            LOOPBACK.clone_into(&mut listener.proxies);
-        }
+        model.listeners.public.url.clone_from(&url);
         model.tls.common_url = Some(url);
+        model.serve_public_name(acme_directory);
+        "node".clone_into(&mut model.node.name);
+        model.check("--domain")?;
         Ok(Self { model: Some(model), ..self })
     }
 
@@ -152,32 +156,42 @@ impl Blueprint {
         Ok(planned)
     }
 
-    /// Returns the `context.json` for these nodes, and SSH commands for tunnels. A cluster on several machines needs
-    /// tunnels, because each ops listener is bound to loopback. Call it after [`Self::plan`], which checks the ports.
-    pub fn context(&self, made: &[NodeEndpoints], admin: ContextAccount) -> (Context, Vec<String>) {
-        let (mut nodes, mut tunnels) = (Vec::new(), Vec::new());
+    /// Returns the `context.json` for these nodes, and SSH commands for tunnels. Call it after [`Self::plan`].
+    ///
+    /// Each ops listener is bound to loopback. Commands reach nodes that serve a public name at their peers' port, with
+    /// an operator's certificate that this function issues. They reach other nodes on several machines through tunnels.
+    pub fn context(
+        &self,
+        made: &[NodeEndpoints],
+        admin: ContextAccount,
+    ) -> Result<(Context, Vec<String>), Failure> {
+        let ca = Some(Path::new("ca").join(ca::AUTHORITY_CERTIFICATE));
+        let mut context = Context { ca, admin, ..Context::default() };
+        if self.model.as_ref().is_some_and(|model| model.listeners.has_only_https_open()) {
+            context.use_operator_certificate(&self.directory)?;
+        }
+        let mut tunnels = Vec::new();
         let port = self.base_port + 3;
-        for (place, node) in (0_u16..).zip(made) {
+        for (number, node) in (0_u16..).zip(made) {
+            let place = usize::from(number);
+            let listeners = self.settings(place)?.listeners;
             let mut ops = node.ops.clone();
-            if self.hosts.len() > 1 {
-                let here = port.saturating_add(place * PORTS_PER_TUNNEL);
-                tunnels.push(format!(
-                    "ssh -fN -L {here}:127.0.0.1:{port} root@{}",
-                    self.host(usize::from(place))
-                ));
+            if context.certificate.is_some() {
+                ops = format!("https://{}", listeners.peer.advertised);
+            } else if self.hosts.len() > 1 {
+                let here = port.saturating_add(number * PORTS_PER_TUNNEL);
+                tunnels.push(format!("ssh -fN -L {here}:127.0.0.1:{port} root@{}", self.host(place)));
                 ops = format!("http://127.0.0.1:{here}");
             }
-            // Commands trust only the cluster's authority, so they do not read through the proxy.
-            let own = self.proxy_url().and_then(|_| self.own_public_url(usize::from(place)).ok());
-            nodes.push(ContextNode {
-                id: Some(node.id),
-                public: own.unwrap_or_else(|| node.public.clone()),
-                officer: node.officer.clone(),
-                ops,
-            });
+            // Commands trust only the cluster's authority, so they do not read under the public name.
+            let public = if listeners.has_only_https_open() {
+                node.officer.clone()
+            } else {
+                self.own_public_url(place)?
+            };
+            context.nodes.push(ContextNode { id: Some(node.id), public, officer: node.officer.clone(), ops });
         }
-        let ca = Some(Path::new("ca").join(ca::AUTHORITY_CERTIFICATE));
-        (Context { ca, admin, nodes, ..Context::default() }, tunnels)
+        Ok((context, tunnels))
     }
 
     fn host(&self, place: usize) -> &str {
@@ -210,8 +224,8 @@ impl Blueprint {
         Ok(format!("{scheme}://{}:{}", self.url_host(place), self.port(place, 0)?))
     }
 
-    /// The URL under which a proxy serves both readers and officers, if the model has one.
-    fn proxy_url(&self) -> Option<&String> {
+    /// The URL that readers and officers share, if the model has one.
+    fn shared_url(&self) -> Option<&String> {
         let model = self.model.as_ref()?;
         model.tls.common_url.as_ref().filter(|url| **url == model.listeners.public.url)
     }
@@ -251,7 +265,7 @@ impl Blueprint {
         };
         let (listeners, tls) = self.model.as_ref().map(|model| (&model.listeners, &model.tls)).unzip();
         let is_public_tls = tls.is_some_and(|tls| tls.public);
-        let public_url = self.proxy_url().cloned().map_or_else(|| self.own_public_url(place), Ok)?;
+        let public_url = self.shared_url().cloned().map_or_else(|| self.own_public_url(place), Ok)?;
         let officer_url = format!("https://{shown}:{officer}");
         let node = Node { name: String::new(), data: PathBuf::from("data") };
         // Only one node of a machine can have the ports of the public name.
@@ -259,7 +273,8 @@ impl Blueprint {
             let old = model.and_then(|model| model.address).filter(|_| self.hosts.len() > 1 || place == 0);
             old.map(|old| address(any, old.port())).transpose().map(|address| NameListener { address })
         };
-        let listeners = Listeners {
+        let has_only_https_open = listeners.is_some_and(Listeners::has_only_https_open);
+        let mut listeners = Listeners {
             public: fronted(address(any, public)?, public_url, listeners.map(|model| &model.public)),
             officer: Some(fronted(
                 address(any, officer)?,
@@ -275,6 +290,9 @@ impl Blueprint {
             https: of_name(listeners.map(|model| model.https))?,
             http: of_name(listeners.map(|model| model.http))?,
         };
+        if has_only_https_open && listeners.https.address.is_some() {
+            listeners.keep_only_https_open();
+        }
         let tls = Tls {
             ca: file(ca::AUTHORITY_CERTIFICATE),
             peer_certificate: file(ca::PEER_CERTIFICATE),

@@ -10,6 +10,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
+use crate::ca::{Authority, OPERATOR_CERTIFICATE, OPERATOR_KEY};
 use crate::durable::{self, Access};
 use crate::failure::Failure;
 use crate::messages::print_error;
@@ -19,6 +20,8 @@ use serde::{Deserialize, Serialize};
 
 /// Name of the file that `rakit init` writes.
 pub const CONTEXT_FILE: &str = "context.json";
+/// The folder beside that file with the certificate of its commands.
+const OPERATOR_DIRECTORY: &str = "operator";
 const FORMAT: u32 = 1;
 const VARIABLE: &str = "RAKIT_CLUSTER";
 /// Where the package and the container image keep a node's settings.
@@ -102,7 +105,22 @@ impl Context {
         context
     }
 
+    /// Reads a context file, and resolves its relative paths.
     pub fn read(path: &Path) -> Result<Self, Failure> {
+        let mut context = Self::read_as_written(path)?;
+        if context.format.is_none() {
+            return Ok(context);
+        }
+        let file = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+        let Self { ca, certificate, key, admin, .. } = &mut context;
+        for relative in [ca, certificate, key, &mut admin.password_file].into_iter().flatten() {
+            *relative = file.parent().unwrap_or(Path::new("")).join(&*relative);
+        }
+        Ok(context)
+    }
+
+    /// Reads a context file in order to change it.
+    pub fn read_as_written(path: &Path) -> Result<Self, Failure> {
         let shown = path.display();
         let bytes = std::fs::read(path).map_err(|error| {
             Failure::usage(text!("{shown}: tidak terbaca: {error}", "{shown}: cannot be read: {error}"))
@@ -115,18 +133,24 @@ impl Context {
         };
         // Strip a byte order mark: operators edit this file, some of them with Notepad.
         let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&bytes);
-        let mut context: Self = serde_json::from_slice(bytes).map_err(|error| wrong(error.to_string()))?;
+        let context: Self = serde_json::from_slice(bytes).map_err(|error| wrong(error.to_string()))?;
         match context.format {
-            None => return Ok(context),
-            Some(FORMAT) => {}
-            Some(format) => return Err(wrong(format!("format {format}"))),
+            None | Some(FORMAT) => Ok(context),
+            Some(format) => Err(wrong(format!("format {format}"))),
         }
-        let file = path.canonicalize().unwrap_or_else(|_| path.to_owned());
-        let Self { ca, certificate, key, admin, .. } = &mut context;
-        for relative in [ca, certificate, key, &mut admin.password_file].into_iter().flatten() {
-            *relative = file.parent().unwrap_or(Path::new("")).join(&*relative);
+    }
+
+    /// Names an operator's certificate in the cluster's `directory`, and issues or renews it. Keeps any other
+    /// certificate that the context names.
+    pub fn use_operator_certificate(&mut self, directory: &Path) -> Result<(), Failure> {
+        let folder = Path::new(OPERATOR_DIRECTORY);
+        if *self.certificate.get_or_insert(folder.join(OPERATOR_CERTIFICATE))
+            != folder.join(OPERATOR_CERTIFICATE)
+        {
+            return Ok(());
         }
-        Ok(context)
+        self.key = Some(folder.join(OPERATOR_KEY));
+        Authority::renew_operator(&directory.join("ca"), &directory.join(folder))
     }
 
     fn of_this_machine() -> Option<(Result<Self, Failure>, PathBuf)> {

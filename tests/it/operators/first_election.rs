@@ -15,13 +15,21 @@ pub(super) const PAIRS: &str =
 pub(super) const STATIONS: &str = "kelurahan,tps,dpt\nGanting,1,412\nPasar Usang,1,505\n";
 const SETUP: &str = "setup --region 1374 --candidates calon.csv --stations tps.csv --poll-day 2099-11-27";
 
-/// A running node from `rakit init` with these flags, started without a password and without `--config`.
+/// The flags of a node that has a public name, but leaves its ports to a proxy.
+pub(super) const NAMED: &str =
+    " --set tls.common_url=https://hasil.example --set listeners.public.url=https://hasil.example";
+
+/// A node from `rakit init` without a password, started with these flags and without `--config`.
 pub(super) async fn started(flags: &str) -> (Workplace, Child) {
     let place = Workplace::empty(1);
-    let said = place.ok(&format!("init --cluster-dir c --base-port {} {flags}", place.port)).await;
+    let said = place.ok(&format!("init --cluster-dir c --base-port {} --nodes 1", place.port)).await;
     assert!(said.contains("the password of admin is in c/admin.password"), "{said}");
     assert_eq!(fs::metadata(place.path("c/admin.password")).unwrap().permissions().mode() & 0o077, 0);
-    let node = place.command("serve").stderr(File::create(place.path("log")).unwrap()).spawn().unwrap();
+    let node = place
+        .command(&format!("serve{flags}"))
+        .stderr(File::create(place.path("log")).unwrap())
+        .spawn()
+        .unwrap();
     place.logged("cluster founded").await;
     write_file(&place.path("calon.csv"), PAIRS);
     write_file(&place.path("tps.csv"), STATIONS);
@@ -47,7 +55,7 @@ async fn stored(place: &Workplace) -> Value {
 
 #[tokio::test]
 async fn setup_finishes_an_interrupted_run_and_then_changes_nothing() {
-    let (place, _node) = started("--domain hasil.example").await;
+    let (place, _node) = started(NAMED).await;
     // A file in the place of the cards' directory stops the command at its last step.
     write_file(&place.path("kartu"), "");
     place.rakit(SETUP).await.expect_code(1);
@@ -76,7 +84,7 @@ async fn setup_finishes_an_interrupted_run_and_then_changes_nothing() {
 
 #[tokio::test]
 async fn setup_stores_nothing_if_a_file_or_the_address_is_wrong() {
-    let (place, _node) = started("--nodes 1").await;
+    let (place, _node) = started("").await;
     for (flags, cure) in [("", "--domain"), (" --url https://127.0.0.1:8081", "127.0.0.1")] {
         let refused = place.rakit(&format!("{SETUP}{flags}")).await.expect_code(5);
         assert!(refused.stderr.contains(cure), "{refused:?}");
@@ -127,7 +135,7 @@ async fn dry_run_of_setup_shows_the_files_without_a_cluster() {
 
 #[tokio::test]
 async fn setup_warns_of_a_private_address_and_of_lost_codes() {
-    let (place, _node) = started("--nodes 1").await;
+    let (place, _node) = started("").await;
     let first = set_up(&place, "--url https://192.168.1.5").await;
     assert!(first["notes"].to_string().contains("only the local network"), "{first}");
     fs::remove_dir_all(place.path("kartu")).unwrap();
@@ -145,6 +153,34 @@ async fn init_and_serve_say_what_they_need() {
     assert!(silent.stderr.contains("--admin-password-file"), "{silent:?}");
     for domain in ["localhost", "10.0.0.1", "hasil.example:8443", "hasil.example/entri", "a_b.example"] {
         place.rakit(&format!("init --cluster-dir d --domain {domain}")).await.expect_code(2);
+    }
+}
+
+#[tokio::test]
+async fn init_with_a_name_opens_only_its_ports_and_the_peers_and_needs_no_tunnel() {
+    let place = Workplace::empty(1);
+    let said =
+        place.ok("init --cluster-dir c --domain Hasil.Example --host n1 --host n2 --host 10.0.0.3").await;
+    assert!(said.contains("rakit-deploy c rakit_") && !said.contains("ssh"), "{said}");
+    let settings: toml::Table =
+        fs::read_to_string(place.path("c/node-2/rakit.toml")).unwrap().parse().unwrap();
+    let address = |listener: &str| settings["listeners"][listener]["address"].as_str().unwrap().to_owned();
+    assert_eq!(["https", "http", "peer"].map(address), ["0.0.0.0:443", "0.0.0.0:80", "0.0.0.0:8082"]);
+    assert_eq!(
+        ["public", "officer", "ops"].map(address),
+        ["127.0.0.1:8080", "127.0.0.1:8081", "127.0.0.1:8083"]
+    );
+    let context: Value = serde_json::from_slice(&fs::read(place.path("c/context.json")).unwrap()).unwrap();
+    let expected =
+        json!({"id": 2, "public": "https://n2", "officer": "https://n2", "ops": "https://n2:8082"});
+    assert_eq!((&context["nodes"][1], &context["key"]), (&expected, &json!("operator/operator-key.pem")));
+    assert_eq!(
+        fs::metadata(place.path("c/operator/operator-key.pem")).unwrap().permissions().mode() & 0o077,
+        0
+    );
+    for flags in ["--host hasil.example", "--host n1 --acme-directory http://127.0.0.1/directory"] {
+        place.rakit(&format!("init --cluster-dir d --domain hasil.example {flags}")).await.expect_code(2);
+        assert!(!place.path("d").exists());
     }
 }
 

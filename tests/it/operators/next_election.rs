@@ -5,7 +5,7 @@ use tests::program::write_file;
 use tests::wait;
 
 use super::Workplace;
-use super::first_election::{PAIRS, STATIONS, started};
+use super::first_election::{NAMED, PAIRS, STATIONS, started};
 
 const MAYOR: &str = "pkwkk-1374";
 const GOVERNOR: &str = "pkwkp-13";
@@ -39,7 +39,7 @@ async fn send(place: &Workplace, contest: &str, votes: u32) {
 
 #[tokio::test]
 async fn governor_from_one_city_is_a_partial_count_and_keeps_its_stations() {
-    let (place, _node) = started("--domain hasil.example").await;
+    let (place, _node) = started(NAMED).await;
     write_file(
         &place.path("gubernur.csv"),
         "nomor_urut;calon;wakil\n1;Eka Jati;Fajar Meranti\n2;Gita Ulin;Hadi Rasamala\n",
@@ -66,7 +66,7 @@ async fn governor_from_one_city_is_a_partial_count_and_keeps_its_stations() {
 
 #[tokio::test]
 async fn corrected_poll_day_opens_the_count_with_the_forms_since_then() {
-    let (place, _node) = started("--domain hasil.example").await;
+    let (place, _node) = started(NAMED).await;
     place.ok(&setup(7, "")).await;
     send(&place, MAYOR, 41).await;
     assert_eq!(results(&place, MAYOR, "1374").await["as_of"]["rehearsal"], true);
@@ -86,7 +86,7 @@ async fn corrected_poll_day_opens_the_count_with_the_forms_since_then() {
 
 #[tokio::test]
 async fn replaced_candidate_gets_a_new_vote_and_the_closed_one_keeps_its_register() {
-    let (place, _node) = started("--domain hasil.example").await;
+    let (place, _node) = started(NAMED).await;
     place.ok(&setup(-1, "")).await;
     send(&place, MAYOR, 41).await;
     let before = results(&place, MAYOR, "1374").await;
@@ -132,7 +132,7 @@ async fn replaced_candidate_gets_a_new_vote_and_the_closed_one_keeps_its_registe
 
 #[tokio::test]
 async fn closed_contest_stays_on_the_published_site_and_on_its_stations_pages() {
-    let (place, _node) = started("--domain hasil.example").await;
+    let (place, _node) = started(NAMED).await;
     place.ok(&setup(-1, "")).await;
     send(&place, MAYOR, 41).await;
     place.ok("contests retire pkwkk-1374 --reason selesai").await;

@@ -1,22 +1,43 @@
-//! Certificates of operators, for an `ops` listener that is open to a network.
+//! Certificates of operators, for the peers' port and for an `ops` listener that is open to a network.
 //!
 //! Invariant: an operator's certificate names no node and no host, so neither peers nor browsers accept it.
 
 use std::path::Path;
 
-use api_contract::credentials::operator::OperatorAccount;
+use api_contract::credentials::operator::{OperatorAccount, OperatorRole};
 use rcgen::{ExtendedKeyUsagePurpose, SanType};
 
 use super::{AUTHORITY_CERTIFICATE, Authority, leaf, refuse_existing, save, set_validity};
-use crate::durable::Access;
-use crate::failure::Failure;
-use crate::text;
+use crate::durable::{self, Access};
+use crate::failure::{Failure, write_error};
 use crate::tls::identity::operator_uri;
+use crate::tls::validity::now_s;
+use crate::{text, tls};
 
 pub const OPERATOR_CERTIFICATE: &str = "operator.pem";
 pub const OPERATOR_KEY: &str = "operator-key.pem";
 
+/// The validity of the certificate that `rakit init` and `rakit-deploy` keep, and the rest of it at which they renew.
+const KEPT_DAYS: u16 = 820;
+const RENEWAL_S: i64 = 365 * 24 * 60 * 60;
+
 impl Authority {
+    /// Issues the certificate of an operator with every right into `directory`, unless the one there is valid for
+    /// another year. `ca_directory` has the authority.
+    pub fn renew_operator(ca_directory: &Path, directory: &Path) -> Result<(), Failure> {
+        let (certificate, key) = (directory.join(OPERATOR_CERTIFICATE), directory.join(OPERATOR_KEY));
+        let ca = ca_directory.join(AUTHORITY_CERTIFICATE);
+        if tls::is_valid_client(&ca, &certificate, &key, now_s() + RENEWAL_S) {
+            return Ok(());
+        }
+        let authority = Self::open(ca_directory)?;
+        if key.exists() {
+            durable::remove(&key).map_err(|error| write_error(&key, &error))?;
+        }
+        let account = OperatorAccount { name: "operator".to_owned(), role: OperatorRole::Admin };
+        authority.issue_operator(&account, KEPT_DAYS, directory)
+    }
+
     /// Issues an operator's certificate and key into a directory. Refuses to replace a key.
     pub fn issue_operator(
         &self,

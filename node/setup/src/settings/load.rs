@@ -183,7 +183,7 @@ fn suggestion<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Stri
 }
 
 /// Validates ranges and relations between settings.
-fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
+pub(super) fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
     if settings.node.name.trim().is_empty() {
         return Err(Failure::usage(text!(
             "{name}: node.name kosong; isi nama simpul ini",

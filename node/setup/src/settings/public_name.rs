@@ -1,8 +1,60 @@
-//! Checks the settings with which a node serves the public name itself.
+//! The settings with which a node serves the public name itself.
 
-use super::sections::Settings;
+use std::net::{Ipv4Addr, SocketAddr};
+
+use super::sections::{Listeners, NameListener, Settings};
 use crate::failure::Failure;
 use crate::text;
+
+/// The directory of Let's Encrypt.
+pub const ACME_DIRECTORY_DEFAULT: &str = "https://acme-v02.api.letsencrypt.org/directory";
+const HTTPS_PORT: u16 = 443;
+const HTTP_PORT: u16 = 80;
+
+impl Settings {
+    /// Makes the node serve `tls.common_url` on ports 443 and 80, in place of a proxy. Without a certificate in files,
+    /// it gets one from `acme_directory`.
+    pub fn serve_public_name(&mut self, acme_directory: &str) {
+        let ip = self.listeners.peer.address.ip();
+        self.listeners.https = NameListener { address: Some(SocketAddr::new(ip, HTTPS_PORT)) };
+        self.listeners.http = NameListener { address: Some(SocketAddr::new(ip, HTTP_PORT)) };
+        self.listeners.keep_only_https_open();
+        if self.tls.common_certificate.is_none() {
+            self.acme.directory.get_or_insert_with(|| acme_directory.to_owned());
+        }
+    }
+
+    /// Checks ranges, and relations between settings. `name` is shown in errors.
+    pub fn check(&self, name: &str) -> Result<(), Failure> {
+        super::load::check(self, name)
+    }
+}
+
+impl Listeners {
+    /// The host of the peer address, as URLs write it.
+    pub fn host(&self) -> &str {
+        self.peer.advertised.rsplit_once(':').map_or("", |(host, _)| host)
+    }
+
+    /// Whether other machines reach this node's routes for officers and readers only through `https`.
+    pub fn has_only_https_open(&self) -> bool {
+        self.https.address.is_some() && self.officer_url() == format!("https://{}", self.host())
+    }
+
+    /// Moves `public` and `officer` to loopback. Commands then use `https` under the node's own name, where it presents
+    /// its own certificate.
+    pub fn keep_only_https_open(&mut self) {
+        let own_url = format!("https://{}", self.host());
+        if let Some(officer) = &mut self.officer {
+            officer.url = own_url;
+        }
+        for listener in self.officer.iter_mut().chain([&mut self.public]) {
+            listener.address.set_ip(Ipv4Addr::LOCALHOST.into());
+            listener.proxies.clear();
+            listener.proxy_protocol = false;
+        }
+    }
+}
 
 pub(super) fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
     let Settings { listeners, tls, acme, .. } = settings;

@@ -202,6 +202,18 @@ pub(crate) fn is_issued_by(chain: &[CertificateDer<'static>], ca: &Path) -> bool
     roots.is_ok_and(|roots| verify_chain(chain, &roots).is_ok())
 }
 
+/// Whether a client's certificate fits its key, comes from an authority in `ca`, and is valid at `at_s`.
+pub(crate) fn is_valid_client(ca: &Path, certificate: &Path, client_key: &Path, at_s: i64) -> bool {
+    let verify = || {
+        client_config(ca, Some((certificate, client_key))).ok()?;
+        let verifier =
+            client_verifier(Arc::new(roots(ca, certificates(ca).ok()?).ok()?), Vec::new(), &provider());
+        let at = rustls_pki_types::UnixTime::since_unix_epoch(Duration::from_secs(at_s.try_into().ok()?));
+        verifier.ok()?.verify_client_cert(certificates(certificate).ok()?.first()?, &[], at).ok()
+    };
+    verify().is_some()
+}
+
 /// Whether the first certificate of a chain is valid for a host name or address.
 pub(crate) fn covers(chain: &[CertificateDer<'_>], host: &str) -> bool {
     let certificate = chain.first().and_then(|first| ParsedCertificate::try_from(first).ok());

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use node_client::output::Output;
 use node_client::password;
-use node_setup::blueprint::{Blueprint, administrator};
+use node_setup::blueprint::{Blueprint, NodeEndpoints, administrator};
 use node_setup::context::{ContextAccount, make_default};
 use node_setup::durable::{self, Access};
 use node_setup::failure::Failure;
@@ -41,10 +41,12 @@ pub struct Arguments {
     /// | Nama klaster
     #[arg(long, value_name = "NAME", default_value = "rakit", conflicts_with = "config")]
     name: String,
-    /// Public name of the site, which a proxy on each node's machine serves; `rakit-deploy` installs it
-    /// | Nama publik situs, yang dilayani proksi di mesin tiap simpul; `rakit-deploy` memasangnya
+    /// Public name of the site, which each node serves on ports 443 and 80; `rakit-deploy` installs it
+    /// | Nama publik situs, yang dilayani tiap simpul di porta 443 dan 80; `rakit-deploy` memasangnya
     #[arg(long, value_name = "NAME", value_parser = parse_domain, conflicts_with = "config")]
     domain: Option<String>,
+    #[command(flatten)]
+    acme: AcmeArguments,
     /// Number of nodes; default: 3, or with --domain one for each --host
     /// | Banyaknya simpul; bawaan: 3, atau dengan --domain satu untuk setiap --host
     #[arg(long, value_name = "N", conflicts_with = "config")]
@@ -77,6 +79,14 @@ pub struct Arguments {
     /// | Berkas kata sandi administrator; bawaan: masukan standar, atau dengan --domain atau tanpa masukan dibuat di DIR
     #[arg(long, value_name = "FILE")]
     admin_password_file: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct AcmeArguments {
+    /// ACME directory of the authority for the public name; by using it, you agree to its terms
+    /// | Direktori ACME otoritas untuk nama publik; dengan memakainya, Anda menyetujui ketentuannya
+    #[arg(long, value_name = "URL", env = "RAKIT_ACME_DIRECTORY", default_value = settings::ACME_DIRECTORY_DEFAULT)]
+    pub(super) acme_directory: String,
 }
 
 fn parse_level(text: &str) -> Result<u32, String> {
@@ -151,7 +161,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         names_from_zero: arguments.names_from_zero,
     };
     if let Some(domain) = &arguments.domain {
-        blueprint = blueprint.behind_proxy(domain)?;
+        blueprint = blueprint.under_name(domain, &arguments.acme.acme_directory)?;
     }
     let generated = chosen.is_none().then(|| blueprint.directory.join(PASSWORD_FILE));
     let password = chosen.map_or_else(generated_password, Ok)?;
@@ -166,7 +176,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         password_file = Some(PASSWORD_FILE.into());
     }
     let admin = ContextAccount { username: Some(arguments.admin.clone()), password: None, password_file };
-    let (context, tunnels) = blueprint.context(&made, admin);
+    let (context, tunnels) = blueprint.context(&made, admin)?;
     let context = context.save(&blueprint.directory)?;
     let is_default = make_default(&context);
     output.answer(&json!({"nodes": made, "context": context}), || {
@@ -175,22 +185,30 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             text!("kata sandi {name} ada di {shown}\n", "the password of {name} is in {shown}\n")
         });
         lines += &text!("dibuat; sekarang jalankan:", "made; now run:");
-        if arguments.domain.is_some() {
-            let (shown, release) = (blueprint.directory.display(), env!("CARGO_PKG_VERSION"));
-            let hint = if is_default { String::new() } else { finding_hint(&context, false, &[]) };
-            return format!("{lines}\n  rakit-deploy {shown} rakit_{release}_*.deb{hint}");
-        }
-        for node in &made {
-            lines.push_str("\n  rakit serve --config ");
-            lines.push_str(&node.settings.display().to_string());
-        }
-        lines + &finding_hint(&context, is_default, &tunnels)
+        lines + &next_steps(&blueprint, &made, &context, is_default, &tunnels)
     });
     Ok(())
 }
 
+/// The commands that start the new nodes, and how other commands find them. Each line begins with a newline.
+pub(super) fn next_steps(
+    blueprint: &Blueprint,
+    made: &[NodeEndpoints],
+    context: &Path,
+    is_default: bool,
+    tunnels: &[String],
+) -> String {
+    if blueprint.model.as_ref().is_some_and(|model| model.listeners.has_only_https_open()) {
+        let (shown, release) = (blueprint.directory.display(), env!("CARGO_PKG_VERSION"));
+        let hint = if is_default { String::new() } else { finding_hint(context, false, &[]) };
+        return format!("\n  rakit-deploy {shown} rakit_{release}_*.deb{hint}");
+    }
+    let serve = |node: &NodeEndpoints| format!("\n  rakit serve --config {}", node.settings.display());
+    made.iter().map(serve).collect::<String>() + &finding_hint(context, is_default, tunnels)
+}
+
 /// Builds the text that explains to the operator how other commands will find the new cluster.
-pub(super) fn finding_hint(context: &Path, is_default: bool, tunnels: &[String]) -> String {
+fn finding_hint(context: &Path, is_default: bool, tunnels: &[String]) -> String {
     let shown = context.display();
     let mut lines = vec![String::new()];
     if !tunnels.is_empty() {

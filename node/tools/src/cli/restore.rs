@@ -20,7 +20,7 @@ use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::ids::{NodeId, hex};
 
 use super::backup::{CheckedState, Place, PointArguments, attachments};
-use super::init::finding_hint;
+use super::init::next_steps;
 use crate::data;
 
 #[derive(Debug, Args)]
@@ -115,7 +115,7 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
     let attachments_lost = planned.first().map_or(Ok(Some(0)), |node| count_lost_attachments(&node.data))?;
     let made: Vec<_> = planned.iter().map(PlannedNode::made).collect();
     let admin = ContextAccount { username: Some(arguments.admin.clone()), ..ContextAccount::default() };
-    let (context, tunnels) = blueprint.context(&made, admin);
+    let (context, tunnels) = blueprint.context(&made, admin)?;
     let context = context.save(&arguments.cluster_dir)?;
     let cluster = planned.first().map(|node| hex(&node.name.cluster)).unwrap_or_default();
     let content_hash = hex(&sums.content.to_be_bytes());
@@ -136,11 +136,7 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
             "klaster baru {cluster}, epoch {epoch}; sekarang jalankan:",
             "new cluster {cluster}, epoch {epoch}; now run:"
         );
-        for node in &made {
-            lines.push_str("\n  rakit serve --config ");
-            lines.push_str(&node.settings.display().to_string());
-        }
-        lines + &finding_hint(&context, false, &tunnels)
+        lines + &next_steps(&blueprint, &made, &context, false, &tunnels)
     });
     Ok(())
 }
