@@ -1,6 +1,7 @@
-//! Aliases that map familiar etcd and Consul commands to their Rakit equivalents.
+//! Aliases that map familiar etcd and Consul commands to their Rakit equivalents, and the program `rakit-deploy`.
 
 use std::ffi::OsString;
+use std::path::Path;
 
 /// Pairs of alias and replacement. The first alias that matches the start of the command line wins.
 const ALIASES: [(&str, &str); 16] = [
@@ -25,6 +26,9 @@ const ALIASES: [(&str, &str); 16] = [
 /// The command line with its alias replaced.
 pub(super) fn expand(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     let mut arguments: Vec<OsString> = arguments.into_iter().collect();
+    if arguments.first().is_some_and(|program| Path::new(program).ends_with("rakit-deploy")) {
+        arguments.splice(..1, ["rakit", "deploy"].map(OsString::from));
+    }
     let first = arguments.iter().skip(1).take_while(|argument| *argument == "--json").count() + 1;
     for (alias, command) in ALIASES {
         let words = first..first + alias.split(' ').count();
@@ -59,5 +63,6 @@ mod tests {
         }
         assert_eq!(expand(line("rakit --json member list --ops x")), line("rakit --json node list --ops x"));
         assert_eq!(expand(line("rakit backup members")), line("rakit backup members"));
+        assert_eq!(expand(line("sbin/rakit-deploy info a.deb")), line("rakit deploy info a.deb"));
     }
 }

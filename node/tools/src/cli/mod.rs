@@ -13,6 +13,7 @@ pub mod ca;
 pub mod cluster;
 pub mod config;
 pub mod debug;
+mod deploy;
 pub mod export;
 pub mod fsck;
 pub mod health;
@@ -82,6 +83,9 @@ enum Verb {
     /// Create a new cluster's first nodes and its first administrator
     /// | Membuat data simpul-simpul pertama klaster baru dan administrator pertamanya
     Init(init::Arguments),
+    /// Install, upgrade or grow the cluster of `init --domain` on its machines; also named rakit-deploy
+    /// | Memasang, memperbarui, atau memperbesar klaster dari `init --domain`; juga bernama rakit-deploy
+    Deploy(deploy::Arguments),
     /// Load a regional election from two files, and print its cards
     /// | Memuat satu Pilkada dari dua berkas, dan mencetak kartunya
     Setup(Box<setup::Arguments>),
@@ -234,6 +238,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
         Verb::Demo(arguments) => node_demo::run(&arguments, program.specimen, data::create),
         Verb::Serve(arguments) => (program.serve)(&arguments),
         Verb::Init(arguments) => init::run(&arguments, &output),
+        Verb::Deploy(arguments) => deploy::run(&arguments, &output),
         Verb::Setup(arguments) => setup::run(&arguments, &output),
         Verb::Join(arguments) => join::run(&arguments, &output),
         Verb::Node(verb) => node::run(&verb, &output),

@@ -7,7 +7,7 @@ use node_setup::messages::Language;
 
 /// The groups of subcommands in the help text: Indonesian heading, English heading, subcommand names.
 const GROUPS: [(&str, &str, &str); 8] = [
-    ("Mulai di sini", "Start here", "demo init serve setup"),
+    ("Mulai di sini", "Start here", "demo init deploy serve setup"),
     (
         "Memuat dan mengubah data",
         "Load and amend data",
@@ -27,6 +27,8 @@ const EXAMPLES: &[&str] = &[
     "demo --ballots 5 --dir /tmp/pemilu",
     "init --cluster-dir cluster --name pemilu --nodes 3 --host n1 --host n2 --host n3",
     "init --cluster-dir pemilu --domain hasil.example --host n1",
+    "deploy pemilu rakit.deb",
+    "deploy pemilu rakit.deb n2 n3",
     "setup --region 'Kota Padang Panjang' --candidates calon.csv --stations tps.csv --poll-day 2029-06-27",
     "join --invitation invitation.json --config rakit.toml --host n4",
     "node invite --ca-dir cluster/ca --out invitation.json",
