@@ -1,30 +1,16 @@
 // The people of docs/start/first-election.md. They know only their printed cards and the site's name.
-// tests/newcomer/run starts one step at a time; FOLDER keeps the phones between the steps.
-//
-//   first-election.mjs STEP SECONDS_AHEAD FOLDER CARDS AUTHORITY ADDRESS OTHER_ADDRESS
+// `election.mjs` says how a step is started.
 
 import { execFileSync, spawnSync } from "node:child_process";
-import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import https from "node:https";
 import { add, picture } from "./cases/photos.mjs";
-import { leaves, numbers, Phone } from "./phone.mjs";
-import { equal, keyHash, until } from "./stage.mjs";
+import { CONTEST, SITE, cards, folder, form, now, officerWithCard, otherAddress, ownAddress, phoneOf, play, read, request, stationPage } from "./election.mjs";
+import { leaves } from "./phone.mjs";
+import { equal, until } from "./stage.mjs";
 
-const [step, ahead, folder, cards, authority, ownAddress, otherAddress] = process.argv.slice(2);
-const SITE = "https://hasil.example";
-const CONTEST = "pkwkk-1374";
 const [STATION, SECOND_STATION] = ["1374011001001", "1374011001002"];
 const PASSWORD = "sandi meja yang panjang";
 const EVENTS_PER_ADDRESS_MAX = 256;
-const now = () => Date.now() + 1000 * Number(ahead);
-const phones = [];
-
-/** A form of a station with 250 voters. It received 2.5 % spare ballots. */
-function form(first) {
-  const whole = numbers({ 1: first, 2: 60, 3: 40 });
-  return { ...whole, ballots: { ...whole.ballots, received: 257, unused: 257 - whole.total } };
-}
 
 /** The links in the QR codes of all printed sheets, by account. It scans one card at a time, as a phone does. */
 function scanCards() {
@@ -40,39 +26,6 @@ function scanCards() {
   const links = spawnSync("zbarimg", ["--quiet", "--raw", "--nodbus", "-Sdisable", "-Sqrcode.enable", ...pages]).stdout.toString().trim().split("\n");
   rmSync(scratch, { recursive: true });
   return new Map(links.map((link) => [link.match(/akun=([^&]+)/)[1], link]));
-}
-
-/** Resolves with the response once its head has arrived. */
-function request(path, { body, ...options } = {}) {
-  return new Promise((resolve, reject) => {
-    const all = { ca: readFileSync(`${authority}/root.crt`), agent: false, localAddress: ownAddress, ...options };
-    https.request(SITE + path, all, resolve).on("error", reject).end(body);
-  });
-}
-
-async function read(path) {
-  const response = await request(path);
-  const bytes = Buffer.concat(await response.toArray());
-  return response.statusCode === 200 ? bytes : null;
-}
-
-const stationPage = async (station) => JSON.parse(await read(`/api/v1/stations/${station}/${CONTEST}`));
-
-async function phoneOf(account, more = {}) {
-  const spki = keyHash(new X509Certificate(readFileSync(`${authority}/intermediate.crt`)));
-  const phone = await Phone.on(`${folder}/${account}`, { base: SITE, spki, ...more });
-  if (Number(ahead) > 0) await phone.context.clock.setSystemTime(now());
-  phones.push(phone);
-  return phone;
-}
-
-async function officerWithCard(links, station) {
-  const phone = await phoneOf(`kpps-${station}`);
-  await phone.page.goto(links.get(`kpps-${station}`));
-  await phone.tap("Masuk");
-  await phone.page.getByRole("heading", { level: 1, name: /^TPS/ }).waitFor();
-  await phone.prepared();
-  return phone;
 }
 
 async function sendWithPhoto(phone, station, first) {
@@ -193,7 +146,6 @@ async function count() {
 }
 
 async function failover() {
-  await until("the name at the other machine", () => read("/entri/").catch(() => null));
   equal((await stationPage(STATION)).state, "certified", "the form of the lost machine");
   const phone = await phoneOf(`kpps-${SECOND_STATION}`);
   await phone.open();
@@ -201,10 +153,4 @@ async function failover() {
   await phone.close();
 }
 
-try {
-  await { rehearsal, count, failover }[step]();
-} catch (error) {
-  console.error(error, await phones.at(-1)?.page.locator("body").innerText().catch(() => ""));
-  process.exitCode = 1;
-}
-process.exit();
+await play({ rehearsal, count, failover });

@@ -2,6 +2,7 @@
 //!
 //! Invariant: files and commands are used as shipped.
 
+use std::ffi::OsStr;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -173,26 +174,33 @@ async fn container_probe_checks_a_running_node() {
 
 /// Runs the commands of these runbook pages on isolated hosts.
 async fn typed(pages: &str) {
-    typed_on("desk", pages).await;
+    typed_on("desk", pages, &[]).await;
 }
 
-/// Runs the parts of `docs/start/first-election.md`. The tests' own page has the parts that begin with a dot, and
-/// `next-election.md` those that begin with a plus.
+/// Runs the parts of `docs/start/first-election.md`. A part's first character can name another page: a dot the tests'
+/// `election.md`, an exclamation mark their `machines.md`, a plus `next-election.md`, and an at sign `public-name.md`.
 async fn first_election(parts: &str) {
+    typed_on("node-1", &election_pages(parts), &[]).await;
+}
+
+fn election_pages(parts: &str) -> String {
     let page = |part: &str| match part.split_at(1) {
         (".", own) => format!("election.{own}"),
+        ("!", own) => format!("machines.{own}"),
+        ("@", name) => format!("public-name.{name}"),
         ("+", "") => "next-election".to_owned(),
         ("+", next) => format!("next-election.{next}"),
         _ => format!("first-election.{part}"),
     };
     let pages: Vec<String> = parts.split(' ').map(page).collect();
-    typed_on("node-1", &format!("election-hosts,first-election,{}", pages.join(","))).await;
+    format!("election-hosts,first-election,{}", pages.join(","))
 }
 
-async fn typed_on(seat: &str, pages: &str) {
+#[expect(clippy::print_stdout, reason = "the pages report what they measured")]
+async fn typed_on(seat: &str, pages: &str, options: &[&OsStr]) {
     let mut newcomer = Command::new(project("tests/newcomer/run"));
-    newcomer.arg("--rakit").arg(path_of("rakit")).args(["--seat", seat, "--pages", pages]);
-    run_within(PAGES_PATIENCE, &mut newcomer).await.expect_well();
+    newcomer.arg("--rakit").arg(path_of("rakit")).args(["--seat", seat, "--pages", pages]).args(options);
+    println!("{}", run_within(PAGES_PATIENCE, &mut newcomer).await.expect_well().stdout);
 }
 
 #[tokio::test]
@@ -205,7 +213,7 @@ async fn runbooks_work_for_first_cluster_and_election_day() {
 #[ignore = "needs root and systemd"]
 async fn runbooks_work_for_a_first_election_that_grows_to_three_machines() {
     first_election(
-        "one deploy .office setup .rehearsal ready .week .opened keys .count close .archived grow .failover",
+        "one deploy .office setup .rehearsal ready .week .opened keys .count close .archived grow .named .failover",
     )
     .await;
 }
@@ -214,10 +222,30 @@ async fn runbooks_work_for_a_first_election_that_grows_to_three_machines() {
 #[ignore = "needs root and systemd"]
 async fn runbooks_work_for_a_first_election_its_re_vote_and_the_next_election() {
     first_election(
-        "three deploy .office setup .rehearsal .week ready .opened keys .count close .archived \
+        "three .named deploy .office setup .rehearsal .week ready .opened keys .count close .archived \
          .decided + +revote .practised .week .revoted +archive +next .week .finished",
     )
     .await;
+}
+
+#[tokio::test]
+#[ignore = "needs root and systemd"]
+async fn runbooks_work_for_machines_that_are_killed_frozen_cut_off_and_silent() {
+    first_election("three .named deploy !installed setup !faults !floating").await;
+}
+
+#[tokio::test]
+#[ignore = "needs root and systemd"]
+async fn runbooks_work_for_an_upgrade_under_load_and_for_renewals() {
+    first_election("three .named !busy deploy !installed setup !loaded upgrade !upgraded !renewed").await;
+}
+
+#[tokio::test]
+#[ignore = "needs root and systemd"]
+async fn runbooks_work_for_the_move_from_caddy_a_lost_machine_and_a_restore() {
+    let previous = tests::releases::newest_below(11).program();
+    let pages = election_pages("!previous !proxied @caddy !moved !lost replace !restored");
+    typed_on("node-1", &pages, &["--previous".as_ref(), previous.as_ref()]).await;
 }
 
 #[tokio::test]
