@@ -28,6 +28,7 @@ mod pages;
 mod photo_cluster;
 mod photos;
 mod postgres;
+mod public_name;
 mod report;
 mod servers;
 mod sites;
@@ -60,7 +61,7 @@ struct Arguments {
     #[arg(long, default_value_os_t = std::env::temp_dir())]
     dir: PathBuf,
     /// Parts to run. The default is disk, writes and pages; the others are writes-journal, photos, many-photos,
-    /// intake, forms, logins, flood, country, election and sites
+    /// intake, forms, logins, flood, https, country, election and sites
     #[arg(long, value_delimiter = ',', default_value = "disk,writes,pages")]
     only: Vec<String>,
     /// For the sites part: round trips between the nodes; 0 runs without a proxy
@@ -173,6 +174,9 @@ async fn main() {
     if wanted("flood") {
         let rakit = servers::Rakit::start(&arguments.dir).await;
         flood::measure(&rakit, arguments.duration, &mut report).await;
+    }
+    if wanted("https") {
+        Box::pin(public_name::measure(&arguments, &mut report)).await;
     }
     if wanted("photos") {
         photos::measure(&arguments, &mut report).await;

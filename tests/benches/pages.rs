@@ -202,7 +202,8 @@ const UNCHANGED: usize = 2;
 /// Compares pages of about 1, 12 and 40 KiB, and a 304 answer.
 pub(crate) async fn measure(rakit: &Rakit, arguments: &Arguments, report: &mut Report) {
     let node = &rakit.cluster.nodes()[0];
-    let base = if rakit.tls { node.public.replacen("http:", "https:", 1) } else { node.public.clone() };
+    let base = &rakit.pages_url;
+    let tls = base.starts_with("https:");
     let http = rakit.client();
     let mut answers = Vec::new();
     for (_, path) in PAGES {
@@ -216,7 +217,7 @@ pub(crate) async fn measure(rakit: &Rakit, arguments: &Arguments, report: &mut R
         .map(|(name, answer)| (name, answer.header("content-type"), answer.text.as_bytes()))
         .collect();
     let nginx = Nginx::start(&arguments.dir, &node.dir.join("tls"), &files);
-    let (scheme, port) = if rakit.tls { ("https", NGINX_TLS_PORT) } else { ("http", NGINX_PORT) };
+    let (scheme, port) = if tls { ("https", NGINX_TLS_PORT) } else { ("http", NGINX_PORT) };
     let file = |name: &str| format!("{scheme}://127.0.0.1:{port}/{name}");
     let mut targets = Vec::new();
     for (place, ((what, path), answer)) in PAGES.into_iter().zip(&answers).enumerate() {
@@ -235,7 +236,7 @@ pub(crate) async fn measure(rakit: &Rakit, arguments: &Arguments, report: &mut R
         }
         targets.push(target(format!("{what}, {} bytes", answer.text.len()), false));
     }
-    let section = if rakit.tls { "pages, TLS" } else { "pages" };
+    let section = if tls { "pages, TLS" } else { "pages" };
     report.note(format!(
         "{section}: identity encoding, wrk -t1 -c32, every limit of production; one thread sends them; peer: nginx, one worker, a static file"
     ));
@@ -256,7 +257,7 @@ pub(crate) async fn measure(rakit: &Rakit, arguments: &Arguments, report: &mut R
             theirs.push(its.per_cpu);
         }
         report.pair(section, &target.name, "requests/CPU-s", ours, theirs);
-        if !target.unchanged && !rakit.tls {
+        if !target.unchanged && !tls {
             steady(target, reached / 2.0, arguments.seconds, report).await;
         }
     }

@@ -6,7 +6,7 @@ use kit::country::CONTEST;
 use kit::form;
 use reqwest::{Client, Method};
 use serde_json::Value;
-use tests::client::{Officer, send, trusting};
+use tests::client::{Officer, get_until_ok, send, trusting};
 use tests::cluster::Cluster;
 use tests::process;
 use uuid::Uuid;
@@ -22,8 +22,9 @@ pub(crate) struct Rakit {
     admin: Officer,
     authority: Vec<u8>,
     stations: Vec<String>,
-    /// Whether `public` speaks TLS.
-    pub(crate) tls: bool,
+    /// Where the first node serves readers, and where each node serves officers.
+    pub(crate) pages_url: String,
+    forms_urls: Vec<String>,
 }
 
 /// Districts and the number of villages in each. These districts get no forms, so their pages have known sizes.
@@ -52,20 +53,46 @@ pub(crate) async fn read_metric(cluster: &Cluster, name: &str) -> f64 {
 impl Rakit {
     /// Starts three nodes with default settings, at the newest feature level.
     pub(crate) async fn start(folder: &Path) -> Self {
-        Self::load(Cluster::with_settings(folder, 3, Vec::new()).await, &villages(), false).await
+        Self::load(Cluster::with_settings(folder, 3, Vec::new()).await, &villages()).await
     }
 
-    /// Starts three nodes with one public thread each, to match nginx's single worker. `tls` enables TLS on `public`.
+    /// Starts three nodes with one public thread each, to match nginx's single worker. With `tls`, the first serves
+    /// its pages on `https`.
     pub(crate) async fn start_for_pages(folder: &Path, tls: bool) -> Self {
-        let settings = vec![
-            ("RAKIT_TLS_PUBLIC".to_owned(), tls.to_string()),
-            ("RAKIT_LIMITS_PUBLIC_THREADS".to_owned(), "1".to_owned()),
+        let settings = vec![("RAKIT_LIMITS_PUBLIC_THREADS".to_owned(), "1".to_owned())];
+        let rakit = Self::load(Cluster::with_settings(folder, 3, settings).await, &villages()).await;
+        if tls { rakit.with_https().await } else { rakit }
+    }
+
+    /// Starts one node that serves TLS: on `https`, or else on `public` and `officer`.
+    pub(crate) async fn start_alone(folder: &Path, https: bool) -> Self {
+        let settings = vec![("RAKIT_TLS_PUBLIC".to_owned(), (!https).to_string())];
+        let rakit = Self::load(Cluster::with_settings(folder, 1, settings).await, &villages()).await;
+        if https {
+            return rakit.with_https().await;
+        }
+        Self { pages_url: rakit.pages_url.replacen("http:", "https:", 1), ..rakit }
+    }
+
+    /// Restarts the first node with the `https` listener. Its own certificate stands in for the public one.
+    async fn with_https(mut self) -> Self {
+        let port = kit::ports::free(1).expect("a free port");
+        let common = [
+            ("URL", format!("https://localhost:{port}")),
+            ("CERTIFICATE", "tls/server.pem".to_owned()),
+            ("KEY", "tls/server-key.pem".to_owned()),
         ];
-        Self::load(Cluster::with_settings(folder, 3, settings).await, &villages(), tls).await
+        self.cluster.set(0, common.map(|(key, value)| (format!("RAKIT_TLS_COMMON_{key}"), value)));
+        let address = format!("127.0.0.1:{port}");
+        self.pages_url = format!("https://{address}");
+        self.forms_urls[0].clone_from(&self.pages_url);
+        self.cluster.restart_with(0, ("RAKIT_LISTENERS_HTTPS_ADDRESS".to_owned(), address)).await;
+        get_until_ok(&self.client(), &format!("{}/readyz", self.pages_url)).await;
+        self
     }
 
     /// Loads these villages, each with its number of stations.
-    pub(crate) async fn load(cluster: Cluster, villages: &[(String, u32)], tls: bool) -> Self {
+    pub(crate) async fn load(cluster: Cluster, villages: &[(String, u32)]) -> Self {
         let wide = WIDE.into_iter().flat_map(|(district, villages)| {
             (1..=villages).map(move |village| (format!("{district}{village:04}"), 1))
         });
@@ -77,7 +104,9 @@ impl Rakit {
             .iter()
             .flat_map(|(village, count)| (1..=*count).map(move |number| format!("{village}{number:03}")))
             .collect();
-        Self { cluster, admin, authority, stations, tls }
+        let pages_url = cluster.nodes()[0].public.clone();
+        let forms_urls = cluster.nodes().iter().map(|node| node.officer.clone()).collect();
+        Self { cluster, admin, authority, stations, pages_url, forms_urls }
     }
 
     pub(crate) fn authority(&self) -> &[u8] {
@@ -97,7 +126,7 @@ impl Rakit {
             .take(count)
             .enumerate()
             .map(|(place, stations)| {
-                let base = &self.cluster.nodes()[nodes[place % nodes.len()]].officer;
+                let base = &self.forms_urls[nodes[place % nodes.len()]];
                 FormWriter {
                     officer: self.admin.at(base).over(self.client()),
                     stations: stations.iter().map(|station| (station.clone(), None)).collect(),

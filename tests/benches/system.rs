@@ -54,7 +54,7 @@ impl System {
             Some(distance) => Cluster::distant(folder, distance).await,
             None => Cluster::with_settings(folder, 3, Vec::new()).await,
         };
-        let rakit = Rakit::load(cluster, &forms::villages(), false).await;
+        let rakit = Rakit::load(cluster, &forms::villages()).await;
         Self::Rakit { authorization: rakit.authorization(), rakit: Box::new(rakit) }
     }
 
