@@ -80,11 +80,12 @@ impl<E: Engine> Membership<E> {
 
     /// Executes a membership change on this node. Fails unless this node is the leader.
     pub(crate) async fn change_here(&self, change: Change) -> Result<NodeId, OperateError> {
-        if !self.node.is_leader() {
-            return Err(OperateError::Unavailable(texts::not_the_leader()));
-        }
-        let _change = self.transfer.begin_change();
         let done = async {
+            // A peer can learn of this node's election before this node's metrics show it, so ask Raft itself too.
+            if !self.node.is_leader() && self.basis().await.is_err() {
+                return Err(OperateError::Unavailable(texts::not_the_leader()));
+            }
+            let _change = self.transfer.begin_change();
             match change {
                 Change::Add(member) => self.add_here(member).await,
                 Change::Promote(id) => self.promote_here(id).await,
