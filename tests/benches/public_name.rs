@@ -19,7 +19,7 @@ use crate::pages::rests;
 use crate::report::Report;
 use crate::servers::Rakit;
 
-/// A page of 45 KiB.
+/// A page of 48 KiB.
 const PAGE: &str = "/api/v1/results/ppwp/339002";
 /// Number of officers, each with an open connection, and the forms that they send per second in total.
 const OFFICERS: usize = 10;

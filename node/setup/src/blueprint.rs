@@ -83,7 +83,7 @@ impl Blueprint {
         model.tls.common_url = Some(url);
         model.serve_public_name(acme_directory);
         "node".clone_into(&mut model.node.name);
-        model.check("--domain")?;
+        crate::settings::check(&model, "--domain")?;
         Ok(Self { model: Some(model), ..self })
     }
 

@@ -105,6 +105,38 @@ async fn officers_sign_in_and_report_while_readers_hold_every_connection() {
     }
 }
 
+#[tokio::test]
+async fn node_without_a_public_certificate_serves_commands_while_another_cluster_has_the_name() {
+    let (live, mut drill) = (Site::start().await, Cluster::single_with_register().await);
+    let port = kit::ports::free(1).unwrap();
+    let root = live.folder.path().join("root.pem").display().to_string();
+    drill.set(0, [setting("TLS_COMMON_URL", &live.url), ("SSL_CERT_FILE".to_owned(), root.clone())]);
+    drill.set(0, [setting("ACME_DIRECTORY", format!("{}/no-authority", live.url)), setting("ACME_CA", root)]);
+    drill.set(0, [setting("LISTENERS_HTTP_ADDRESS", format!("127.0.0.1:{}", port + 1))]);
+    drill.restart_with(0, setting("LISTENERS_HTTPS_ADDRESS", format!("127.0.0.1:{port}"))).await;
+    let own_url = format!("https://127.0.0.1:{port}");
+    get_until_ok(drill.http(), &format!("{own_url}/readyz")).await;
+    Officer::login(drill.http(), &own_url, ADMIN, PASSWORD)
+        .await
+        .report(&stations()[0], [41, 20, 10], 1)
+        .await;
+}
+
+#[tokio::test]
+async fn entry_apps_lone_requests_with_credentials_end_their_connection() {
+    let site = Site::start().await;
+    let requests = [
+        ("/entri/", "document", ""),
+        ("/entri/", "empty", "close"),
+        ("/entri/sw.js", "serviceworker", "close"),
+    ];
+    for (path, destination, expected) in requests {
+        let request = site.client(Version::HTTP_11).get(format!("{}{path}", site.url));
+        let answer = send(request.header("sec-fetch-dest", destination)).await.unwrap().expect_status(200);
+        assert_eq!(answer.header("connection"), expected, "{path} for {destination}");
+    }
+}
+
 /// Requests a URL until that fails, and sets `refused` at a 429.
 async fn repeat(http: Client, url: String, refused: watch::Sender<bool>) {
     while let Ok(answer) = send(http.get(&url)).await {

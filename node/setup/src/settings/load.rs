@@ -182,8 +182,8 @@ fn suggestion<'a>(wrong: &str, known: impl IntoIterator<Item = &'a str>) -> Stri
         .map_or_else(String::new, |meant| text!("; maksudnya \"{meant}\"?", "; did you mean \"{meant}\"?"))
 }
 
-/// Validates ranges and relations between settings.
-pub(super) fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
+/// Validates ranges and relations between settings. `name` is shown in errors.
+pub fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
     if settings.node.name.trim().is_empty() {
         return Err(Failure::usage(text!(
             "{name}: node.name kosong; isi nama simpul ini",

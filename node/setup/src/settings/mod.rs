@@ -16,7 +16,7 @@ pub use bucket::Bucket;
 pub use keys::{KEYS, misspelt_variables};
 #[cfg(feature = "bucket")]
 pub(crate) use load::bucket_from;
-pub use load::{Override, load, parse};
+pub use load::{Override, check, load, parse};
 pub use public_name::ACME_DIRECTORY_DEFAULT;
 pub use sections::{
     Acme, Attachments, Limits, Listener, Listeners, Log, NameListener, Node, Peer, ProxiedListener, Scanner,

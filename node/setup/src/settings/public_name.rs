@@ -23,11 +23,6 @@ impl Settings {
             self.acme.directory.get_or_insert_with(|| acme_directory.to_owned());
         }
     }
-
-    /// Checks ranges, and relations between settings. `name` is shown in errors.
-    pub fn check(&self, name: &str) -> Result<(), Failure> {
-        super::load::check(self, name)
-    }
 }
 
 impl Listeners {

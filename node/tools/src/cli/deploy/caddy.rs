@@ -36,7 +36,7 @@ pub(super) fn prepare(machines: &[Machine], acme_directory: &str) -> Result<(), 
         let mut settings = service::settings(machine)?;
         let is_moved = settings.listeners.https.address.is_some();
         settings.serve_public_name(acme_directory);
-        settings.check(&machine.host)?;
+        node_setup::settings::check(&settings, &machine.host)?;
         if is_in_use(machine)? {
             check_configuration(machine, &settings)?;
         }
