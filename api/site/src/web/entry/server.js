@@ -13,8 +13,8 @@ const FALLBACKS_MIN = 2;
 const SKIP_MS = 10 * 60 * 1000;
 
 let answered = null;
-/** Browsers keep separate connections for requests with and without credentials. These two values choose between them. */
-const pools = ["omit", "same-origin"];
+/** Browsers keep separate connections for requests with and without credentials. This chooses the one that last worked. */
+let usual = "omit";
 let fallbacks = 0;
 let skipUntil = 0;
 const modules = {};
@@ -40,32 +40,20 @@ async function bodyOf(response, wantsText) {
  * Fetches over the connection that last worked, and after a pause also over the other. A browser needs up to 20 s to give
  * up a connection to a machine without power. A new connection reaches another machine.
  * @param {string} path
- * @param {RequestInit & {signal: AbortSignal}} options
+ * @param {RequestInit} options
  * @returns {Promise<Response>}
  */
 function fetchEither(path, options) {
-  const [usual, other] = pools;
-  const aborts = [new AbortController(), new AbortController()];
-  options.signal.addEventListener("abort", () => aborts.forEach((abort) => abort.abort()));
+  const credentials = usual === "omit" ? "same-origin" : "omit";
+  let timer;
   return new Promise((resolve, reject) => {
-    let running = 0;
-    const start = (place, more) => {
-      running += 1;
-      fetch(path, { ...options, ...more, signal: aborts[place].signal }).then((response) => {
-        clearTimeout(timer);
-        aborts[1 - place].abort();
-        if (place === 1) pools.splice(0, 2, other, usual);
-        resolve(response);
-      }, (error) => {
-        clearTimeout(timer);
-        running -= 1;
-        if (running === 0) reject(error);
-      });
-    };
+    fetch(path, options).then(resolve, reject);
     // With the cache, the second request would wait for the first.
-    const timer = setTimeout(() => start(1, { credentials: other, cache: "no-store" }), SECOND_TRY_MS);
-    start(0, { credentials: usual });
-  });
+    timer = setTimeout(() => fetch(path, { ...options, credentials, cache: "no-store" }).then((response) => {
+      usual = credentials;
+      resolve(response);
+    }, () => {}), SECOND_TRY_MS);
+  }).finally(() => clearTimeout(timer));
 }
 
 /** Returns {status, body, retryAfterMs, replay}, or null without a response. The outcome is then unknown. */
@@ -75,7 +63,7 @@ async function ask(path, options, deadlineMs) {
   try {
     const needsCookie = path.includes("?app=");
     const repeatable = !needsCookie && (!options.method || options.headers["Idempotency-Key"]);
-    const all = { cache: "no-store", ...options, signal: abort.signal, credentials: needsCookie ? "same-origin" : pools[0], redirect: "error" };
+    const all = { cache: "no-store", ...options, signal: abort.signal, credentials: needsCookie ? "same-origin" : usual, redirect: "error" };
     const response = await (repeatable ? fetchEither(path, all) : fetch(path, all));
     noteServerTime(response.headers.get("Date"));
     const body = await bodyOf(response, path.startsWith("/log/"));
@@ -88,6 +76,8 @@ async function ask(path, options, deadlineMs) {
     return null;
   } finally {
     clearTimeout(timer);
+    // Ends the slower of two requests.
+    abort.abort();
     dispatchEvent(new Event("rakit-jaringan"));
   }
 }
