@@ -237,15 +237,26 @@ async fn runbooks_work_for_machines_that_are_killed_frozen_cut_off_and_silent() 
 #[tokio::test]
 #[ignore = "needs root and systemd"]
 async fn runbooks_work_for_an_upgrade_under_load_and_for_renewals() {
-    first_election("three .named !busy deploy !installed setup !loaded upgrade !upgraded !renewed").await;
+    first_election("three .named !busy deploy !installed setup !loaded upgrade !upgraded !renewed !wiped")
+        .await;
 }
 
 #[tokio::test]
 #[ignore = "needs root and systemd"]
 async fn runbooks_work_for_the_move_from_caddy_a_lost_machine_and_a_restore() {
+    after_caddy("!previous !proxied @caddy !moved !lost replace !restored").await;
+}
+
+#[tokio::test]
+#[ignore = "needs root and systemd"]
+async fn runbooks_work_for_the_move_and_the_upgrade_of_one_machine() {
+    after_caddy("!alone !previous @caddy !interrupted !moved !restarted").await;
+}
+
+/// Like [`first_election`], with the package of the release that installed Caddy.
+async fn after_caddy(parts: &str) {
     let previous = tests::releases::newest_below(11).program();
-    let pages = election_pages("!previous !proxied @caddy !moved !lost replace !restored");
-    typed_on("node-1", &pages, &["--previous".as_ref(), previous.as_ref()]).await;
+    typed_on("node-1", &election_pages(parts), &["--previous".as_ref(), previous.as_ref()]).await;
 }
 
 #[tokio::test]

@@ -11,6 +11,7 @@
 //!
 //! Invariant: a node's directory can be moved to another machine as a whole: its settings name no path outside it.
 
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use crate::ca::{self, Authority};
@@ -71,20 +72,25 @@ pub struct NodeEndpoints {
 impl Blueprint {
     /// Makes the nodes serve readers and officers as `https://domain`, with a certificate from `acme_directory`.
     pub fn under_name(self, domain: &str, acme_directory: &str) -> Result<Self, Failure> {
+        self.refuse_shared_host(domain)?;
+        let url = format!("https://{domain}");
+        let mut model = self.settings(0)?;
+        model.listeners.public.url.clone_from(&url);
+        model.tls.common_url = Some(url);
+        model.serve_public_name(unspecified(model.listeners.peer.address.ip()), acme_directory);
+        "node".clone_into(&mut model.node.name);
+        crate::settings::check(&model, "--domain")?;
+        Ok(Self { model: Some(model), ..self })
+    }
+
+    fn refuse_shared_host(&self, domain: &str) -> Result<(), Failure> {
         if self.hosts.iter().any(|host| host.trim_end_matches('.').eq_ignore_ascii_case(domain)) {
             return Err(Failure::usage(text!(
                 "--host {domain}: itu nama publik, yang dipakai semua mesin; sebutkan nama lain atau alamat IP mesinnya",
                 "--host {domain}: that is the public name, which all machines share; give the machine's own name or IP address"
             )));
         }
-        let url = format!("https://{domain}");
-        let mut model = self.settings(0)?;
-        model.listeners.public.url.clone_from(&url);
-        model.tls.common_url = Some(url);
-        model.serve_public_name(acme_directory);
-        "node".clone_into(&mut model.node.name);
-        crate::settings::check(&model, "--domain")?;
-        Ok(Self { model: Some(model), ..self })
+        Ok(())
     }
 
     /// Creates a new cluster's authority, nodes and founding plan. Refuses a directory that has an authority. After a
@@ -128,6 +134,12 @@ impl Blueprint {
                 "beri satu --host, atau satu untuk setiap simpul",
                 "give one --host, or one for each node"
             )));
+        }
+        if let Some(model) = &self.model
+            && let Some(domain) = model.tls.common_dns_name()
+            && model.listeners.has_only_https_open()
+        {
+            self.refuse_shared_host(&domain)?;
         }
         // Build the settings first, so that a port out of range fails before the authority is created.
         let settings = (0..self.nodes).map(|place| self.settings(place)).collect::<Result<Vec<_>, _>>()?;
@@ -244,7 +256,7 @@ impl Blueprint {
     fn settings(&self, place: usize) -> Result<Settings, Failure> {
         let host = self.host(place);
         let shown = self.url_host(place);
-        let any = match host.parse::<std::net::IpAddr>() {
+        let any = match host.parse::<IpAddr>() {
             Ok(address) if address.is_loopback() => shown.as_str(),
             Ok(address) if address.is_ipv6() => "[::]",
             Ok(_) | Err(_) => "0.0.0.0",
@@ -271,7 +283,10 @@ impl Blueprint {
         // Only one node of a machine can have the ports of the public name.
         let of_name = |model: Option<NameListener>| {
             let old = model.and_then(|model| model.address).filter(|_| self.hosts.len() > 1 || place == 0);
-            old.map(|old| address(any, old.port())).transpose().map(|address| NameListener { address })
+            // A public name is served on every interface, even if the peers use loopback.
+            let own =
+                |old: SocketAddr| if old.ip().is_unspecified() { Ok(old) } else { address(any, old.port()) };
+            old.map(own).transpose().map(|address| NameListener { address })
         };
         let has_only_https_open = listeners.is_some_and(Listeners::has_only_https_open);
         let mut listeners = Listeners {
@@ -310,6 +325,11 @@ impl Blueprint {
             None => Settings::with_defaults(node, listeners, tls),
         })
     }
+}
+
+/// The address for all interfaces of the family of `ip`.
+fn unspecified(ip: IpAddr) -> IpAddr {
+    if ip.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() }
 }
 
 impl PlannedNode {

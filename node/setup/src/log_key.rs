@@ -12,7 +12,7 @@ use tally::ids::hex;
 
 use crate::durable::{self, Access};
 
-const FILE: &str = "log.key";
+pub const FILE: &str = "log.key";
 const CHECKSUM_FILE: &str = "log.key.sha256";
 
 /// The seed of an Ed25519 key.

@@ -1,7 +1,7 @@
 //! Decides whether the `https` port is open.
 //!
 //! A browser tries the name's next address only if its connection fails. So a node that cannot take forms closes the
-//! port. Invariant: the port stays closed only while another address is ready, because old results are better than none.
+//! port. Invariant: without another ready address it is closed only for seconds, because old results are better than none.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

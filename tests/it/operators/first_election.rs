@@ -178,6 +178,9 @@ async fn init_with_a_name_opens_only_its_ports_and_the_peers_and_needs_no_tunnel
         fs::metadata(place.path("c/operator/operator-key.pem")).unwrap().permissions().mode() & 0o077,
         0
     );
+    place.ok("init --cluster-dir local --domain hasil.example --host 127.0.0.1").await;
+    let local = fs::read_to_string(place.path("local/node-1/rakit.toml")).unwrap();
+    assert!(local.contains("0.0.0.0:443") && local.contains("127.0.0.1:8082"), "{local}");
     for flags in ["--host hasil.example", "--host n1 --acme-directory http://127.0.0.1/directory"] {
         place.rakit(&format!("init --cluster-dir d --domain hasil.example {flags}")).await.expect_code(2);
         assert!(!place.path("d").exists());

@@ -1,6 +1,6 @@
 //! The settings with which a node serves the public name itself.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use super::sections::{Listeners, NameListener, Settings};
 use crate::failure::Failure;
@@ -12,10 +12,9 @@ const HTTPS_PORT: u16 = 443;
 const HTTP_PORT: u16 = 80;
 
 impl Settings {
-    /// Makes the node serve `tls.common_url` on ports 443 and 80, in place of a proxy. Without a certificate in files,
-    /// it gets one from `acme_directory`.
-    pub fn serve_public_name(&mut self, acme_directory: &str) {
-        let ip = self.listeners.peer.address.ip();
+    /// Makes the node serve `tls.common_url` on ports 443 and 80 of `ip`, in place of a proxy. Without a certificate in
+    /// files, it gets one from `acme_directory`.
+    pub fn serve_public_name(&mut self, ip: IpAddr, acme_directory: &str) {
         self.listeners.https = NameListener { address: Some(SocketAddr::new(ip, HTTPS_PORT)) };
         self.listeners.http = NameListener { address: Some(SocketAddr::new(ip, HTTP_PORT)) };
         self.listeners.keep_only_https_open();
@@ -55,6 +54,7 @@ pub(super) fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
     let Settings { listeners, tls, acme, .. } = settings;
     let has_acme = acme.directory.is_some();
     let is_https = |url: &String| url.starts_with("https://") && url.parse::<http::Uri>().is_ok();
+    let is_own_host = |name: String| listeners.host().trim_end_matches('.').eq_ignore_ascii_case(&name);
     let fault = if !acme.directory.iter().all(is_https) {
         text!(
             "acme.directory harus seperti https://acme.contoh.id/directory",
@@ -74,6 +74,11 @@ pub(super) fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
         text!(
             "listeners.https perlu sertifikat; isi acme.directory atau tls.common_certificate",
             "listeners.https needs a certificate; set acme.directory or tls.common_certificate"
+        )
+    } else if listeners.has_only_https_open() && tls.common_dns_name().is_some_and(is_own_host) {
+        text!(
+            "nama publik dipakai semua mesin, jadi simpul ini perlu nama lain atau alamat IP; lihat docs/operating/new-addresses.md",
+            "all machines share the public name, so this node needs another name or its IP address; see docs/operating/new-addresses.md"
         )
     } else if listeners.http.address.is_some() && listeners.https.address.is_none() {
         text!(

@@ -2,7 +2,8 @@
 //!
 //! Invariant: the nodes have Caddy's certificate before Caddy stops, so the move does not depend on the authority.
 
-use std::process::Command;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::process::{Command, Stdio};
 
 use node_setup::acme_record::{self, Certificate, Record};
 use node_setup::failure::Failure;
@@ -18,6 +19,7 @@ use super::service::{self, DATA, PROXIED_SOCKETS, SETTINGS_FILE};
 const UNIT: &str = "caddy.service";
 const CADDYFILE: &str = "/etc/caddy/Caddyfile";
 const CERTIFICATES: &str = "/var/lib/caddy/.local/share/caddy/certificates";
+const ANY_ADDRESS: IpAddr = IpAddr::V6(Ipv6Addr::UNSPECIFIED);
 /// The settings that a node gets in its turn, and those that it had.
 const NEW_SETTINGS: &str = "/var/lib/rakit/rakit.toml.new";
 const OLD_SETTINGS: &str = "/var/lib/rakit/rakit.toml.caddy";
@@ -35,7 +37,9 @@ pub(super) fn prepare(machines: &[Machine], acme_directory: &str) -> Result<(), 
     for machine in machines {
         let mut settings = service::settings(machine)?;
         let is_moved = settings.listeners.https.address.is_some();
-        settings.serve_public_name(acme_directory);
+        // Caddy listens on both families.
+        let any = if machine.has("/proc/net/if_inet6")? { ANY_ADDRESS } else { Ipv4Addr::UNSPECIFIED.into() };
+        settings.serve_public_name(any, acme_directory);
         node_setup::settings::check(&settings, &machine.host)?;
         if is_in_use(machine)? {
             check_configuration(machine, &settings)?;
@@ -77,6 +81,23 @@ pub(super) fn switch(machine: &Machine, has_caddy: bool) -> Command {
         &["systemctl", "start", service::UNIT],
     ];
     machine.command(&steps, "10m")
+}
+
+/// Completes a switch that was interrupted before Caddy stopped. The node would wait for Caddy's ports.
+pub(super) fn finish_switch(machine: &Machine) -> Result<(), Failure> {
+    if is_prepared(machine)?
+        && service::settings(machine)?.listeners.https.address.is_some()
+        && is_in_use(machine)?
+    {
+        let switched = machine.attempt(switch(machine, true), Stdio::null())?;
+        switched.map_err(|cause| machine.failure(&["systemctl", "stop", UNIT], &cause))?;
+    }
+    Ok(())
+}
+
+/// Whether a move was begun on a machine, and has not finished.
+pub(super) fn is_prepared(machine: &Machine) -> Result<bool, Failure> {
+    machine.has(NEW_SETTINGS)
 }
 
 pub(super) fn finish(machine: &Machine) -> Result<(), Failure> {

@@ -13,7 +13,9 @@ mod service;
 mod tunnels;
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use api_contract::dto::cluster::Member;
@@ -31,13 +33,15 @@ use super::node::members::{Addresses, change_addresses, make_voter};
 use super::node::sites::SiteRisk;
 use super::rollout;
 use crate::poller::NodePoller;
-use crate::rollout::levels::OWN_RELEASE;
+use crate::rollout::levels::{OWN_RELEASE, floor_of, refuse_below_floor};
 use crate::rollout::{Restarter, StateFile};
 use machine::Machine;
 use packages::Package;
 use service::UnmovedNode;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// With fewer voters, every restart stops the count for a moment.
+const ROLLOUT_VOTERS_MIN: usize = 3;
 const LEADER_MAX: Duration = Duration::from_mins(1);
 /// Longest wait for a new node to catch up.
 const CATCH_UP_MAX: Duration = Duration::from_mins(5);
@@ -84,6 +88,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     }
     let file = arguments.directory.join(CONTEXT_FILE);
     let mut context = Context::read_as_written(&file)?;
+    let _lock = lock(&arguments.directory)?;
     let has_tunnels = context.certificate.is_none();
     let tunnels = if has_tunnels { tunnels::open(&context) } else { Vec::new() };
     if !has_tunnels {
@@ -103,6 +108,19 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     deployment.grow()?;
     deployment.start_scanners_and_backups()?;
     deployment.report()
+}
+
+/// Keeps a second run out of the directory until the file is closed.
+fn lock(directory: &Path) -> Result<File, Failure> {
+    let shown = directory.display();
+    let file = File::open(directory).map_err(|error| Failure::failed(format!("{shown}: {error}")))?;
+    file.try_lock().map_err(|_| {
+        Failure::precondition(text!(
+            "{shown}: rakit-deploy lain sedang memakainya; tunggu sampai selesai",
+            "{shown}: another rakit-deploy is using it; wait until that has ended"
+        ))
+    })?;
+    Ok(file)
 }
 
 struct Deployment<'a> {
@@ -139,26 +157,32 @@ impl Deployment<'_> {
     fn start_machines(&self, context: &Context) -> Result<(), Failure> {
         let unmoved = UnmovedNode::list(&self.arguments.directory)?;
         let node_of = |machine: &Machine| unmoved.iter().find(|node| node.host == machine.host);
-        let machines = match self.members_now() {
-            Ok(members) => machines_of(&members),
-            Err(_) => context
-                .nodes
-                .iter()
-                .filter_map(|node| Some(Machine::new(&url_host(&node.officer)?)))
-                .collect(),
-        };
+        let mut machines = machines_of(&self.members_now().unwrap_or_default());
+        if machines.is_empty() {
+            let hosts = context.nodes.iter().filter_map(|node| url_host(&node.officer));
+            machines = hosts.map(|host| Machine::new(&host)).collect();
+        }
         // Check all before any change, and in turn, because SSH may ask about a host's key.
+        let mut has_run = false;
         for machine in &machines {
+            if let Some(node) = node_of(machine) {
+                node.is_on(machine)?;
+            }
+            has_run |= service::has_run(machine)?;
+        }
+        for machine in &machines {
+            // No node starts before all are moved. So an old copy of the directory gives none its first data again.
             match node_of(machine) {
-                Some(node) => drop(node.is_on(machine)?),
-                None => drop(service::settings(machine)?),
+                Some(node) if !node.is_on(machine)? && !has_run => {}
+                Some(_) | None => drop(service::settings(machine)?),
             }
         }
         on_each(&machines, |machine| {
             self.install(machine, node_of(machine).is_some())?;
-            node_of(machine).map_or(Ok(()), |node| node.move_to(machine))?;
-            service::enable(machine)
+            node_of(machine).map_or(Ok(()), |node| node.move_to(machine))
         })?;
+        on_each(&machines, caddy::finish_switch)?;
+        on_each(&machines, service::enable)?;
         // Start them together, because the authority may send its challenge to any of them.
         on_each(&machines, service::start)
     }
@@ -214,12 +238,40 @@ impl Deployment<'_> {
         let machines: Vec<Machine> =
             members.iter().map(|member| Machine::new(members::host(member))).collect();
         on_each(&machines, |machine| self.package.copy_to(machine))?;
+        on_each(&machines, packages::finish_interrupted)?;
         let command = |host: &str| {
             let steps = [&packages::upgrade_words()[..], &["systemctl", "restart", service::UNIT]];
             Machine::new(host).command(&steps, "10m")
         };
-        let restarter = Restarter { command: Box::new(command), patience: TURN_MAX };
-        rollout::apply(&self.operator, Some(release), state, restarter, self.output)
+        self.restart_in_turn(Some(release), state, command)
+    }
+
+    /// Runs the command for each member's host: as a rollout of `release` or of settings, if the cluster can lose a voter.
+    fn restart_in_turn(
+        &self,
+        release: Option<&str>,
+        state: StateFile,
+        command: impl Fn(&str) -> Command + Send + Sync + 'static,
+    ) -> Result<(), Failure> {
+        let members = self.members()?;
+        if members.iter().filter(|member| member.role == NodeRole::Voter).count() >= ROLLOUT_VOTERS_MIN {
+            let restarter = Restarter { command: Box::new(command), patience: TURN_MAX };
+            return rollout::apply(&self.operator, release, state, restarter, self.output);
+        }
+        if let Some((release, floor)) = release.zip(release.and_then(floor_of)) {
+            refuse_below_floor(&members::poll(&self.operator)?.survey(), release, floor)?;
+        }
+        for host in members.iter().map(members::host) {
+            self.output.note(&text!(
+                "{host}: menyalakan ulang; formulir menunggu di ponsel sampai selesai",
+                "{host}: restarting; forms wait on the phones meanwhile"
+            ));
+            let machine = Machine::new(host);
+            let restarted = machine.attempt(command(host), Stdio::null())?;
+            restarted.map_err(|cause| machine.failure(&["systemctl", "restart", service::UNIT], &cause))?;
+            self.members()?;
+        }
+        Ok(())
     }
 
     fn replace_caddy(&self) -> Result<(), Failure> {
@@ -228,7 +280,8 @@ impl Deployment<'_> {
         let mut is_due = state.load()?.is_some();
         let mut has_caddy = BTreeMap::new();
         for machine in &machines {
-            is_due |= service::settings(machine)?.listeners.https.address.is_none();
+            is_due |=
+                service::settings(machine)?.listeners.https.address.is_none() || caddy::is_prepared(machine)?;
             has_caddy.insert(machine.host.clone(), caddy::is_in_use(machine)?);
         }
         if is_due {
@@ -239,8 +292,7 @@ impl Deployment<'_> {
                 // An edge keeps its settings, but a rollout expects every member to restart.
                 None => Machine::new(host).command(&[&["systemctl", "restart", service::UNIT]], "10m"),
             };
-            let restarter = Restarter { command: Box::new(command), patience: TURN_MAX };
-            rollout::apply(&self.operator, None, state, restarter, self.output)?;
+            self.restart_in_turn(None, state, command)?;
         }
         for member in self.members()?.iter().filter(|member| member.role != NodeRole::Edge) {
             let machine = Machine::new(members::host(member));

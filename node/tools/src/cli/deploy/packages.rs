@@ -82,6 +82,13 @@ pub(super) fn install(machine: &Machine, packages: &[&str], output: &Output) -> 
     apt(machine, &[&["install"], packages].concat(), output)
 }
 
+/// Completes an installation that was killed. It fails while another program holds the lock, which is harmless.
+pub(super) fn finish_interrupted(machine: &Machine) -> Result<(), Failure> {
+    let words =
+        ["env", "DEBIAN_FRONTEND=noninteractive", "dpkg", "--force-confold", "--configure", "--pending"];
+    machine.try_run(&words).map(drop)
+}
+
 /// The words that install [`COPY`] during a rollout.
 pub(super) fn upgrade_words() -> Vec<&'static str> {
     [&APT[..], &["-oDPkg::Lock::Timeout=300", "install", COPY]].concat()

@@ -134,6 +134,11 @@ pub(super) fn occupied(machine: &Machine) -> Failure {
     ))
 }
 
+/// Whether a machine's node has ever started.
+pub(super) fn has_run(machine: &Machine) -> Result<bool, Failure> {
+    machine.has(&format!("{DATA}/{}", node_setup::log_key::FILE))
+}
+
 /// The settings of the node on a machine.
 pub(super) fn settings(machine: &Machine) -> Result<Settings, Failure> {
     let host = &machine.host;
