@@ -61,5 +61,7 @@ async fn node_can_join_after_its_earlier_attempts_were_killed() {
     assert!(silent.stderr.contains("does not answer at 127.0.0.1:"), "{silent:?}");
     let _process = guest.start().unwrap();
     cluster.rakit(&["node", "promote", "5"]).await.expect_code(0);
+    // A node takes entries a moment before it serves.
+    tests::wait::until_true("the node to serve", async || !guest.dir.join("data/joined.json").exists()).await;
     assert!(join(&guest, &invitation, &[]).await.expect_code(5).stderr.contains("--again"));
 }
