@@ -32,6 +32,8 @@ pub(crate) const HASH_POINT: [u8; 2] = [0x00, 0x07];
 pub(crate) const HASH_POINT_END: [u8; 2] = SUMS;
 /// State database: the running sums of the row hashes, one sum per bucket of rows.
 pub(crate) const SUMS: [u8; 2] = [0x00, 0x08];
+/// State database, from feature level 11 on: key prefix of the blocks of chain hashes. The block's number follows (8 bytes).
+const CHAIN: [u8; 2] = [0x00, 0x09];
 /// Log: prefix of the entries. The index follows (8 bytes).
 const ENTRY: u8 = 0x01;
 
@@ -100,13 +102,14 @@ const PAST_STATION: u8 = 0x32;
 const REMOVED: u8 = 0x33;
 const CONFIRMERS: u8 = 0x34;
 const CONFIRMATION: u8 = 0x35;
+const FOLLOWERS: u8 = 0x36;
 
 /// The length in bytes of the keys in a key family. `None` for user name keys, whose length varies.
 const fn length(family: u8) -> Option<usize> {
     const CODE: usize = 8;
     const REGION_CODE: usize = 1 + CODE;
     match family {
-        LEDGER | LOG | SIGNATURES | STORAGE | SITES | ORGANISER => Some(1),
+        LEDGER | LOG | SIGNATURES | STORAGE | SITES | ORGANISER | FOLLOWERS => Some(1),
         REGION | LOG_NODE => Some(1 + REGION_CODE),
         STATION | ACCOUNT | REQUEST_QUEUE | EPOCH | NODE | RESENT | REMOVED => Some(1 + CODE),
         PAST_REGION => Some(1 + REGION_CODE + 4),
@@ -196,6 +199,10 @@ pub(crate) fn hash_point(index: u64) -> Vec<u8> {
     key
 }
 
+pub(crate) fn chain_block(number: u64) -> Vec<u8> {
+    [&CHAIN[..], &number.to_be_bytes()].concat()
+}
+
 pub(crate) fn hash_point_index(key: &[u8]) -> Option<u64> {
     Some(u64::from_be_bytes(key.strip_prefix(&HASH_POINT)?.try_into().ok()?))
 }
@@ -241,6 +248,7 @@ pub(crate) fn row(key: &RowKey) -> Vec<u8> {
         RowKey::Signatures => Key::of(SIGNATURES),
         RowKey::Storage => Key::of(STORAGE),
         RowKey::Sites => Key::of(SITES),
+        RowKey::Followers => Key::of(FOLLOWERS),
         RowKey::Organiser => Key::of(ORGANISER),
         RowKey::Profiles(contest) => Key::of(PROFILES).with(contest.bytes()),
         RowKey::PastRegion(code, closing) => Key::of(PAST_REGION).region(*code).with(&closing.to_be_bytes()),
@@ -339,6 +347,7 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
         SIGNATURES => RowKey::Signatures,
         STORAGE => RowKey::Storage,
         SITES => RowKey::Sites,
+        FOLLOWERS => RowKey::Followers,
         ORGANISER => RowKey::Organiser,
         PROFILES => RowKey::Profiles(parts.contest()?),
         PAST_REGION => RowKey::PastRegion(parts.region()?, u32::from_be_bytes(parts.take()?)),
@@ -360,7 +369,7 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
 /// sessions, epoch records, the records of each node's release and site, and the transparency log.
 pub(crate) fn is_content(key: &[u8]) -> bool {
     key.first().is_some_and(|family| {
-        ![LEDGER, SESSION, EPOCH, NODE, LOG, LOG_NODE, SIGNATURES, SITES].contains(family)
+        ![LEDGER, SESSION, EPOCH, NODE, LOG, LOG_NODE, SIGNATURES, SITES, FOLLOWERS].contains(family)
     })
 }
 
@@ -425,6 +434,7 @@ mod tests {
             RowKey::Removed(0),
             RowKey::Confirmers(1, 2),
             RowKey::Confirmation(ImportId([1; 8]), 1, 2),
+            RowKey::Followers,
         ]
     }
 

@@ -73,7 +73,7 @@ pub(super) fn weight(item: &Item) -> usize {
         | Command::CloseSession
         | Command::TouchSession
         | Command::EndSessions(_) => 0,
-        Command::Found { name, .. } => name.len(),
+        Command::Found { name, .. } | Command::ExpectFollower { name, .. } => name.len(),
         Command::DefineEarlier { results, .. } => {
             let names = results.iter().flat_map(|result| {
                 result.contestants.iter().map(|contestant| &contestant.name).chain([&result.name])

@@ -21,7 +21,7 @@ pub use crate::records::{
     AttachmentMetadata, AttachmentRecord, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, Totals,
 };
 pub use read::{AttachmentFileReader, PART_BYTES_MAX};
-pub use record::TRAILER_BYTES;
+pub use record::{TRAILER_BYTES, file_of, is_intact};
 pub use tally::attachment::parse_name;
 pub use write::AttachmentWriter;
 
@@ -58,7 +58,8 @@ fn directory(shard: usize) -> String {
     format!("{ROOT}/{shard:03x}")
 }
 
-pub(crate) fn path_of(id: AttachmentId) -> String {
+/// An attachment's file, below a data directory or a directory of backups.
+pub fn path_of(id: AttachmentId) -> String {
     format!("{}/{}", directory(shard_of(id)), hex(&id.0))
 }
 

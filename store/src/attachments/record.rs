@@ -3,11 +3,12 @@
 //! Invariant: a file is the content followed by two slots of [`SLOT_BYTES`]. The newest intact slot holds the current
 //! record. An update writes the other slot, so a crash leaves either the old record or the new one.
 
-use tally::ids::AttachmentId;
+use sha2::{Digest as _, Sha256};
+use tally::ids::{AttachmentId, LogTime};
 
 use crate::codec;
 use crate::engine::Disk;
-use crate::records::AttachmentRecord;
+use crate::records::{AttachmentMetadata, AttachmentRecord};
 
 /// Size of a slot, in bytes. A slot holds a frame's length (2 bytes), the frame, then zero padding.
 const SLOT_BYTES: usize = 256;
@@ -25,6 +26,26 @@ fn slot(record: &AttachmentRecord) -> std::io::Result<Vec<u8>> {
     }
     bytes.resize(SLOT_BYTES, 0);
     Ok(bytes)
+}
+
+/// The file of an attachment that is stored elsewhere than on a node.
+pub fn file_of(
+    content: &[u8],
+    id: AttachmentId,
+    about: AttachmentMetadata,
+    stored_at: LogTime,
+) -> std::io::Result<Vec<u8>> {
+    let record =
+        AttachmentRecord { generation: 1, id, size: tally::units::to_u64(content.len()), stored_at, about };
+    Ok([content, &trailer(&record)?].concat())
+}
+
+/// Whether a file has the content that `id` names, and a record that a node can read.
+pub fn is_intact(id: AttachmentId, file: &[u8]) -> bool {
+    let Some((content, trailer)) = file.split_last_chunk::<{ 2 * SLOT_BYTES }>() else { return false };
+    let fits =
+        |record: AttachmentRecord| record.id == id && record.size == tally::units::to_u64(content.len());
+    trailer.chunks(SLOT_BYTES).filter_map(parse).any(fits) && Sha256::digest(content)[..] == id.0
 }
 
 /// The trailer of a new file: the record in the first slot, and an empty second slot.

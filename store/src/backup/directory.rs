@@ -8,8 +8,8 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 
 use super::{
-    BACKUP_FORMAT, BACKUPS, BackupManifest, BackupObject, FORMAT, FORMAT_PREFIX, HASH_SUFFIX, MANIFEST,
-    MANIFEST_SUFFIX, OBJECTS, PARTIAL,
+    BACKUP_FORMAT, BACKUP_FORMAT_WITH_LOG, BACKUPS, BackupManifest, BackupObject, FORMAT, FORMAT_PREFIX,
+    HASH_SUFFIX, MANIFEST, MANIFEST_SUFFIX, OBJECTS, PARTIAL,
 };
 use crate::directory::{place, refuse_occupied};
 use crate::engine::Disk;
@@ -35,10 +35,15 @@ pub(super) fn refused<T>(why: impl Into<String>) -> Result<T, StoreError> {
     Err(StoreError::BackupRefused(why.into()))
 }
 
-pub(crate) fn object_path(sha256: &[u8; 32]) -> String {
+pub fn object_path(sha256: &[u8; 32]) -> String {
     let name = hex(sha256);
     let begin = &name[..2];
     format!("{OBJECTS}/{begin}/{name}")
+}
+
+/// The content of the file `FORMAT`.
+pub fn format_line(format: u32) -> String {
+    format!("{FORMAT_PREFIX}{format}\n")
 }
 
 pub(super) fn manifest_path(id: &str) -> String {
@@ -65,8 +70,7 @@ impl<D: Disk> BackupDirectory<D> {
         };
         if disk.read(FORMAT).map_err(failed())?.is_none() {
             refuse_occupied(&disk)?;
-            let text = format!("{FORMAT_PREFIX}{BACKUP_FORMAT}\n");
-            disk.write_whole(FORMAT, text.as_bytes()).map_err(failed())?;
+            disk.write_whole(FORMAT, format_line(BACKUP_FORMAT).as_bytes()).map_err(failed())?;
         }
         let directory = Self { disk, _lock: Some(lock) };
         directory.check_format()?;
@@ -92,9 +96,9 @@ impl<D: Disk> BackupDirectory<D> {
         let Some(text) = text else { return refused(format!("{dir} holds no backups: {FORMAT} is missing")) };
         let text = String::from_utf8_lossy(&text).into_owned();
         match text.strip_prefix(FORMAT_PREFIX).and_then(|number| number.trim_end().parse::<u32>().ok()) {
-            Some(BACKUP_FORMAT) => Ok(()),
-            Some(found) if found > BACKUP_FORMAT => {
-                Err(StoreError::Newer { dir, found, known: BACKUP_FORMAT })
+            Some(BACKUP_FORMAT | BACKUP_FORMAT_WITH_LOG) => Ok(()),
+            Some(found) if found > BACKUP_FORMAT_WITH_LOG => {
+                Err(StoreError::Newer { dir, found, known: BACKUP_FORMAT_WITH_LOG })
             }
             _ => refused(format!("{dir}/{FORMAT} is damaged")),
         }
@@ -134,7 +138,7 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(manifest)
     }
 
-    /// Records which backup is being fetched, so that an interrupted run can resume.
+    /// Records which backup is being fetched, so that its objects are kept for the next run after an interruption.
     pub fn begin(&mut self, manifest: &BackupManifest) -> Result<(), StoreError> {
         let written = self.disk.write_whole(&begun_path(), &manifest.encode());
         written.map_err(StoreError::file(format!("writing {}", begun_path())))

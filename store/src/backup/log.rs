@@ -7,14 +7,13 @@ use bytes::Bytes;
 use tally::ids::LogTime;
 use tally::query::StateQueries as _;
 use tally::units;
-use xxhash_rust::xxh3::xxh3_64;
 
 use crate::codec::{self, CodecError};
 use crate::engine::Engine;
 use crate::entry::{LogEntry, LogId, Payload};
 use crate::error::StoreError;
 use crate::log::Log;
-use crate::machine::Machine;
+use crate::machine::{Machine, chain};
 use crate::records::{BatchEntry, LogBatch, LogLink};
 
 /// Limit for the payloads of a batch that a node sends.
@@ -28,20 +27,31 @@ const _: () = assert!(BATCH_BYTES_MAX >= 2 * tally::command::PROPOSAL_BYTES_MAX)
 impl LogLink {
     /// A link to an entry whose payload is unknown.
     pub const fn at(id: LogId) -> Self {
-        Self { id, fingerprint: None }
+        Self { id, fingerprint: None, chain: None }
     }
 
     fn of(id: LogId, payload: &Payload) -> Self {
-        let fingerprint = match payload {
-            Payload::Blank => xxh3_64(&[]),
-            Payload::Proposal(frame) | Payload::Membership(frame) => xxh3_64(frame),
-        };
-        Self { id, fingerprint: Some(fingerprint) }
+        Self { id, fingerprint: Some(chain::fingerprint(payload)), chain: None }
     }
 
     /// Whether both can name the same entry.
     pub fn matches(self, other: Self) -> bool {
-        self.id == other.id && self.fingerprint.zip(other.fingerprint).is_none_or(|(own, other)| own == other)
+        let agree =
+            |own: Option<u64>, other: Option<u64>| own.zip(other).is_none_or(|(own, other)| own == other);
+        self.id == other.id && agree(self.fingerprint, other.fingerprint) && agree(self.chain, other.chain)
+    }
+
+    /// Whether two links to one index have the same log before them. `None` if their hashes do not tell.
+    pub fn proves(self, other: Self) -> Option<bool> {
+        if let Some((own, other)) = self.chain.zip(other.chain) {
+            return Some(own == other);
+        }
+        if self.id.index == other.id.index && !self.matches(other) {
+            return Some(false);
+        }
+        // A proposal has its leader's time. Any history can have a blank entry.
+        let is_unique = self.fingerprint.is_some_and(|own| own != chain::fingerprint(&Payload::Blank));
+        (is_unique && self.id == other.id && self.fingerprint == other.fingerprint).then_some(true)
     }
 }
 
@@ -86,7 +96,7 @@ impl LogBatch {
         let entry =
             |LogEntry { id, payload }| BatchEntry { term: id.term, payload, state_hash: hash_at(id.index) };
         batch.entries = entries.map(entry).collect();
-        if batch.last().id != applied {
+        if batch.end() != applied.index {
             batch.log_time = batch.log_time.min(batch.last_stamp().unwrap_or_default());
         }
         Ok(batch)
@@ -114,13 +124,22 @@ impl LogBatch {
     /// The entry at `index`, which may also be the one before the batch.
     pub fn link(&self, index: u64) -> Option<LogLink> {
         let count = usize::try_from(index.checked_sub(self.previous.id.index)?).ok()?;
-        let Some(position) = count.checked_sub(1) else { return Some(self.previous) };
-        let entry = self.entries.get(position)?;
-        Some(LogLink::of(LogId { term: entry.term, index }, &entry.payload))
+        let step = |previous: LogLink, entry: &BatchEntry| {
+            let id = LogId { term: entry.term, index: previous.id.next_index() };
+            let fingerprint = chain::fingerprint(&entry.payload);
+            let chain = previous.chain.map(|hash| chain::next(hash, id, fingerprint));
+            LogLink { id, fingerprint: Some(fingerprint), chain }
+        };
+        Some(self.entries.get(..count)?.iter().fold(self.previous, step))
+    }
+
+    /// The index of the last entry.
+    pub fn end(&self) -> u64 {
+        self.previous.id.index + units::to_u64(self.entries.len())
     }
 
     /// The last entry; `previous` if the batch is empty.
     pub fn last(&self) -> LogLink {
-        self.link(self.previous.id.index + units::to_u64(self.entries.len())).unwrap_or(self.previous)
+        self.link(self.end()).unwrap_or(self.previous)
     }
 }

@@ -3,8 +3,8 @@
 use tally::row::Ledger;
 
 use super::directory::{object_path, refused};
-use super::{BackupDirectory, BackupManifest, BackupObject, ObjectKind};
-use crate::engine::{Disk, OpenMode, Reader};
+use super::{BackupDirectory, BackupManifest, BackupObject, ObjectKind, StoredRows};
+use crate::engine::{Disk, Reader};
 use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::machine::{Sums, describe, read_ledger, sums};
@@ -43,7 +43,8 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(faults)
     }
 
-    fn fault(&self, object: &BackupObject) -> Result<Option<String>, StoreError> {
+    /// What is wrong with one object; `None` if it is intact.
+    pub fn fault(&self, object: &BackupObject) -> Result<Option<String>, StoreError> {
         let path = object_path(&object.sha256);
         let name = &object.name;
         if !self.disk.exists(&path).map_err(StoreError::file(format!("reading {path}")))? {
@@ -59,10 +60,9 @@ impl<D: Disk> BackupDirectory<D> {
         })
     }
 
-    /// Opens a backup and compares its rows with the manifest. The backup's objects must be intact. The database is
-    /// assembled on `scratch` from read-only links to the objects.
-    pub fn verify_rows(&self, manifest: &BackupManifest, scratch: &D) -> Result<VerifiedBackup, StoreError> {
-        let id = &manifest.id;
+    /// Opens a backup whose objects are intact. The database is assembled on the empty disk `scratch`, from read-only
+    /// links to the objects.
+    pub fn rows(&self, manifest: &BackupManifest, scratch: &D) -> Result<StoredRows<D>, StoreError> {
         for object in &manifest.objects {
             match object.kind {
                 ObjectKind::State => {
@@ -73,7 +73,13 @@ impl<D: Disk> BackupDirectory<D> {
                 }
             }
         }
-        let rows = scratch.open(STATE, OpenMode::ReadOnly)?;
+        StoredRows::open(scratch, STATE)
+    }
+
+    /// Opens a backup like [`Self::rows`], and compares its rows with the manifest.
+    pub fn verify_rows(&self, manifest: &BackupManifest, scratch: &D) -> Result<VerifiedBackup, StoreError> {
+        let id = &manifest.id;
+        let StoredRows(rows) = self.rows(manifest, scratch)?;
         let Some(value) = rows.get(&keys::IDENTITY)? else {
             return refused(format!("the rows of {id} have no identity"));
         };

@@ -50,6 +50,7 @@ pub(super) enum Format {
     AttachmentV1,
     BackupV1,
     LogBatchV1,
+    LogBatchV2,
 }
 
 impl Format {
@@ -69,6 +70,7 @@ impl Format {
             Self::AttachmentV1 => 0x61,
             Self::BackupV1 => 0x62,
             Self::LogBatchV1 => 0x63,
+            Self::LogBatchV2 => 0x64,
         }
     }
 }

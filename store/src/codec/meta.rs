@@ -178,8 +178,17 @@ record! {
     BatchEntryV1 for BatchEntry { term: u64, payload: PayloadV1, state_hash: Option<u128> }
 }
 
-record! {
-    LogLinkV1 for LogLink { id: LogIdV1, fingerprint: Option<u64> }
+/// A link without its chain hash.
+type LogLinkV1 = (LogIdV1, Option<u64>);
+
+impl Stored<LogLink> for LogLinkV1 {
+    fn of(link: &LogLink) -> Self {
+        (LogIdV1::of(&link.id), link.fingerprint)
+    }
+
+    fn restore(self) -> Result<LogLink, CodecError> {
+        Ok(LogLink { id: self.0.restore()?, fingerprint: self.1, chain: None })
+    }
 }
 
 record! {
@@ -228,5 +237,22 @@ frames! {
     encode_attachment_totals, decode_attachment_totals: Totals as TotalsV1, AttachmentV1;
     encode_manifest, decode_manifest: Manifest as ManifestV1, ManifestV1;
     encode_backup, decode_backup: BackupManifest as BackupV1, BackupV1;
-    encode_log_batch, decode_log_batch: LogBatch as LogBatchV1, LogBatchV1;
+}
+
+/// Format 2 is format 1, followed by the chain hash of the entry before the batch.
+pub(crate) fn encode_log_batch(batch: &LogBatch) -> Vec<u8> {
+    match batch.previous.chain {
+        None => seal(Format::LogBatchV1, &LogBatchV1::of(batch)),
+        Some(chain) => seal(Format::LogBatchV2, &(LogBatchV1::of(batch), chain)),
+    }
+}
+
+pub(crate) fn decode_log_batch(frame: &[u8]) -> Result<LogBatch, CodecError> {
+    if frame.first() != Some(&Format::LogBatchV2.byte()) {
+        return unseal::<LogBatchV1>(Format::LogBatchV1, frame)?.restore();
+    }
+    let (stored, chain) = unseal::<(LogBatchV1, u64)>(Format::LogBatchV2, frame)?;
+    let mut batch: LogBatch = stored.restore()?;
+    batch.previous.chain = Some(chain);
+    Ok(batch)
 }

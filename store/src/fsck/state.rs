@@ -74,6 +74,7 @@ impl FindingsByKind {
             | RowKey::Signatures
             | RowKey::Storage
             | RowKey::Sites
+            | RowKey::Followers
             | RowKey::Organiser
             | RowKey::Profiles(_)
             | RowKey::PastRegion(..)

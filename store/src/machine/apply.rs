@@ -18,6 +18,7 @@ use tally::state::{Contests, State as _};
 use tally::{ItemPosition, Levels, decide, units};
 
 use super::buffer::Chunk;
+use super::chain::{self, ChainWriter};
 use super::hash::{POINTS_MAX, SumsPoint};
 use super::open::{check_level, read_catalog};
 use super::round::{Base, Round};
@@ -83,6 +84,10 @@ fn add_hash_point(points: &mut Vec<SumsPoint>, point: SumsPoint, chunk: &mut Chu
 
 fn master_data(ledger: Option<&Row>) -> MasterData {
     if let Some(Row::Ledger(ledger)) = ledger { ledger.master_data } else { MasterData::default() }
+}
+
+fn has_chain(ledger: Option<&Row>) -> bool {
+    matches!(ledger, Some(Row::Ledger(ledger)) if ledger.has_chain())
 }
 
 enum CatalogUpdate {
@@ -176,6 +181,10 @@ impl<E: Engine> Machine<E> {
             round.failure.take().unwrap_or(StoreError::Rules { index: view.index(), source: source.into() })
         })?;
 
+        let mut chain = ChainWriter::default();
+        if has_chain(ledger_before.as_deref()) {
+            chain = ChainWriter::after(&buffer.over(&core.engine), view.index())?;
+        }
         let mut applied = view.applied().clone();
         let mut sums = view.state.sums.clone();
         let mut points = Arc::clone(&view.state.points);
@@ -184,6 +193,7 @@ impl<E: Engine> Machine<E> {
         for LogEntry { id, payload } in entries {
             check_follows(applied.id, id)?;
             applied.id = Some(id);
+            let fingerprint = chain::fingerprint(&payload);
             match payload {
                 Payload::Blank => answers.push(Vec::new()),
                 Payload::Membership(frame) => {
@@ -204,11 +214,16 @@ impl<E: Engine> Machine<E> {
                     }
                 }
             }
+            if chain.has_begun() || has_chain(round.held(&RowKey::Ledger)) {
+                chain.push(id, fingerprint);
+            }
             if round.work() >= round_work_max {
                 break;
             }
         }
-        chunks.push(round.encode(&mut sums));
+        let mut chunk = round.encode(&mut sums);
+        chain.finish(&mut chunk);
+        chunks.push(chunk);
 
         let bytes = chunks.iter().map(Chunk::bytes).sum();
         let mut buffer = buffer.clone();

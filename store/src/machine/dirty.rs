@@ -79,6 +79,7 @@ impl DirtyRegions {
             | RowKey::Signatures
             | RowKey::Storage
             | RowKey::Sites
+            | RowKey::Followers
             | RowKey::Import(..)
             | RowKey::PastRegion(..)
             | RowKey::PastStation(..)

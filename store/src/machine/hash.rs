@@ -62,6 +62,7 @@ pub(crate) fn bucket_of(key: &RowKey) -> usize {
         | RowKey::Signatures
         | RowKey::Storage
         | RowKey::Sites
+        | RowKey::Followers
         | RowKey::Organiser
         | RowKey::Profiles(_)
         | RowKey::Node(_) => 0,

@@ -7,6 +7,7 @@ mod apply;
 mod attachments;
 mod buffer;
 mod cache;
+pub(crate) mod chain;
 mod derived;
 mod dirty;
 pub(crate) mod fence;

@@ -81,6 +81,11 @@ impl<E: Engine> View<E> {
     pub fn state_hash(&self) -> HashPoint {
         self.state.hash()
     }
+
+    /// The hash of the log up to `index`. `None` for a later index, and for one from before feature level 11.
+    pub fn chain(&self, index: u64) -> Result<Option<u64>, StoreError> {
+        super::chain::read(&self.state.rows(), index)
+    }
 }
 
 impl<E: Engine> StateQueries for View<E> {

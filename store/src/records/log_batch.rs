@@ -10,6 +10,8 @@ pub struct LogLink {
     pub id: LogId,
     /// XXH3-64 of the payload. `None` if only the entry's position is known.
     pub fingerprint: Option<u64>,
+    /// The hash of the log up to the entry. `None` before feature level 11.
+    pub chain: Option<u64>,
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -11,8 +11,11 @@ mod replay;
 mod sites;
 mod survivor;
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
+use tally::account::Role;
 use tally::epoch::EpochRecord;
 use tally::ids::{AccountId, NodeId};
 use tally::row::{Ledger, Row, RowKey};
@@ -24,7 +27,7 @@ use crate::engine::{Batch, Disk, Engine, OpenMode};
 use crate::entry::{LogId, Vote};
 use crate::error::StoreError;
 use crate::identity::Identity;
-use crate::machine::{Sums, read_row, recompute, sums};
+use crate::machine::{Sums, chain, read_row, recompute, sums};
 use crate::snapshot::CHUNK_BYTES_MAX;
 use crate::{directory, keys, log};
 
@@ -50,6 +53,8 @@ pub struct EpochPlan {
     pub record: EpochRecord,
     /// Whether to end every session. This also invalidates the SMS secrets of the data entry app.
     pub end_sessions: bool,
+    /// Accounts that were disabled after the restored state. They are disabled again.
+    pub disabled: Vec<AccountId>,
 }
 
 /// The result of a restore or recovery.
@@ -57,7 +62,7 @@ pub struct EpochPlan {
 pub struct NewEpoch {
     /// Where the new log begins. The state includes everything up to this position.
     pub position: LogId,
-    /// Hashes and counts of the resulting rows. `EpochPlan::end_sessions` does not affect the content hash.
+    /// Hashes and counts of the resulting rows. The content hash is from before any account was changed.
     pub sums: Sums,
 }
 
@@ -143,9 +148,9 @@ fn establish<D: Disk>(
         let why = "the rows of the count changed while they were copied".to_owned();
         return Err(StoreError::BackupRefused(why));
     }
-    let state_hash = if plan.end_sessions { end_sessions(&engine)? } else { copied.state };
-    let sums = Sums { state: state_hash, ..copied };
-    set_applied(&engine, plan, position, state_hash)?;
+    let is_revoking = plan.end_sessions || !plan.disabled.is_empty();
+    let sums = Sums { state: if is_revoking { revoke(&engine, plan)? } else { copied.state }, ..copied };
+    set_applied(&engine, plan, position, sums.state)?;
     let vote = Vote { term: position.term, node: plan.identity.node, committed: false };
     log::create(disk, &plan.identity, Some((vote, position)), crate::options::SEGMENT_BYTES_DEFAULT)?;
     directory::complete(disk, &state, &plan.identity)?;
@@ -172,20 +177,28 @@ fn rewrite<E: Engine>(engine: &E, plan: &EpochPlan, record: EpochRecord) -> Resu
     sums(engine)
 }
 
-/// Ends the sessions of all accounts, as `EndSessions` does for one. Returns the new state hash.
-fn end_sessions<E: Engine>(engine: &E) -> Result<u128, StoreError> {
-    let ledger = founded_ledger(engine)?;
+/// Disables accounts and ends sessions, as the plan says. Returns the new state hash.
+fn revoke<E: Engine>(engine: &E, plan: &EpochPlan) -> Result<u128, StoreError> {
+    let mut ledger = founded_ledger(engine)?;
     let mut batch = Batch::new();
-    batch.delete_range(keys::SESSIONS_FIRST, keys::SESSIONS_END);
-    engine.write(&batch)?;
-    for key in (1..=ledger.accounts).map(|id| RowKey::Account(AccountId(id))) {
-        if let Some(Row::Account(mut account)) = read_row(engine, &key)? {
-            account.sessions_after = account.ending_sessions(ledger.log_time);
-            let mut batch = Batch::new();
-            batch.put(keys::row(&key), codec::encode_row(&Row::Account(account)));
-            engine.write(&batch)?;
-        }
+    if plan.end_sessions {
+        batch.delete_range(keys::SESSIONS_FIRST, keys::SESSIONS_END);
     }
+    let disabled: BTreeSet<AccountId> = plan.disabled.iter().copied().collect();
+    for id in (1..=ledger.accounts).map(AccountId).filter(|id| plan.end_sessions || disabled.contains(id)) {
+        let key = RowKey::Account(id);
+        let Some(Row::Account(mut account)) = read_row(engine, &key)? else { continue };
+        account.sessions_after = account.ending_sessions(ledger.log_time);
+        if account.active && disabled.contains(&id) {
+            account.active = false;
+            ledger.super_admins -= u64::from(account.role == Role::SuperAdmin && ledger.super_admins > 0);
+        }
+        let mut batch = Batch::new();
+        batch.put(keys::row(&key), codec::encode_row(&Row::Account(account)));
+        engine.write(&batch)?;
+    }
+    batch.put(keys::row(&RowKey::Ledger), codec::encode_row(&Row::Ledger(ledger)));
+    engine.write(&batch)?;
     Ok(sums(engine)?.state)
 }
 
@@ -200,6 +213,11 @@ fn set_applied<E: Engine>(
     let applied = AppliedRecord { id: Some(position), membership_id: Some(position), membership, hash };
     let mut batch = Batch::new();
     batch.put(keys::APPLIED, codec::encode_applied(&applied));
+    if founded_ledger(engine)?.has_chain() {
+        // The members have random incarnations, so no other epoch begins with this hash.
+        let (key, block) = chain::seed(engine, position.index, &plan.membership)?;
+        batch.put(key, block);
+    }
     batch.put(keys::SUMS, codec::encode_sums(&recompute(engine)?));
     engine.write(&batch)?;
     Ok(engine.flush()?)

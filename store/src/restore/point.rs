@@ -9,7 +9,9 @@ use tally::query::StateQueries as _;
 use tally::row::Ledger;
 
 use super::copy;
-use crate::backup::{BackupDirectory, LogBatch, LogLink, VerifiedBackup, founded_ledger, object_path};
+use crate::backup::{
+    BackupDirectory, LogBatch, LogLink, StoredRows, VerifiedBackup, founded_ledger, object_path,
+};
 use crate::engine::{Disk, OpenMode, Reader as _};
 use crate::entry::{LogEntry, LogId, Payload};
 use crate::error::StoreError;
@@ -80,7 +82,8 @@ impl<D: Disk> Replay<D> {
         let identity = codec::decode_identity(&engine.get(&keys::IDENTITY)?.unwrap_or_default());
         let identity = identity.map_err(StoreError::damaged("the identity"))?;
         let machine = machine::open(engine, state, scratch, identity, &Options::default(), lock)?;
-        let last = LogLink::at(machine.applied().id.unwrap_or_default());
+        let applied = machine.applied().id.unwrap_or_default();
+        let last = LogLink { chain: machine.view().chain(applied.index)?, ..LogLink::at(applied) };
         Ok(Self {
             scratch: scratch.clone(),
             machine,
@@ -174,6 +177,10 @@ impl<D: Disk> Replay<D> {
 }
 
 impl<D: Disk> ReplayedState<D> {
+    pub fn rows(&self) -> Result<StoredRows<D>, StoreError> {
+        StoredRows::open(&self.scratch, &directory::state_directory(1))
+    }
+
     /// Copies the state database to the directory `state` on `disk`.
     pub(super) fn copy_to(&self, disk: &D, state: &str) -> Result<(), StoreError> {
         let own = directory::state_directory(1);

@@ -179,6 +179,11 @@ pub enum Command {
     },
     /// Changes the sites of nodes, or the sites that should lead. Requires feature level 10.
     SetSites(SitesChange),
+    /// Makes the cluster expect reports of a continuous backup, or ends that.
+    ExpectFollower {
+        name: String,
+        is_expected: bool,
+    },
     /// Changes the organiser's name, contact, terms or logo. Requires feature level 10.
     DefineOrganiser(OrganiserChange),
     /// Replaces the short names and portraits of a contest. Requires feature level 10.

@@ -33,6 +33,7 @@ pub mod earlier;
 pub mod election;
 pub mod epoch;
 mod flag;
+pub mod followers;
 pub mod form;
 #[cfg(any(test, feature = "model"))]
 pub mod fuzzing;

@@ -13,6 +13,7 @@ use crate::complaint::{Complaint, Complaints};
 use crate::contest::Contest;
 use crate::earlier::EarlierResult;
 use crate::epoch::{EpochRecord, ResentCounts};
+use crate::followers::Followers;
 use crate::ids::{
     AccountId, AttachmentId, ContestId, Fingerprint, ImportId, LogTime, NodeId, RequestKey, SessionId,
 };
@@ -103,6 +104,8 @@ pub enum RowKey {
     Confirmers(u64, u16),
     /// A form that an import confirmed, at this log index and item.
     Confirmation(ImportId, u64, u16),
+    /// The continuous backups that the cluster expects.
+    Followers,
 }
 
 /// A map of rows. It iterates in insertion order, so results do not depend on the hasher. A sorted map is too slow: it
@@ -150,6 +153,7 @@ pub enum Row {
     /// The account that ran the import.
     Import(AccountId),
     Sites(Sites),
+    Followers(Followers),
     Resent(ResentCounts),
     Organiser(Arc<Organiser>),
     Profiles(Arc<[Profile]>),
@@ -193,6 +197,13 @@ pub struct Ledger {
     /// Sequence number that the next idempotency record will get.
     pub requests_next: u64,
     pub master_data: MasterData,
+}
+
+impl Ledger {
+    /// Whether the store keeps the chain hash of each log entry.
+    pub const fn has_chain(&self) -> bool {
+        self.level >= crate::followers::FOLLOWERS_LEVEL
+    }
 }
 
 /// Points to one event of a form's history.

@@ -42,6 +42,7 @@ pub(crate) fn epoch_plan(cause: EpochCause, last: LogId) -> EpochPlan {
         membership,
         record,
         end_sessions: false,
+        disabled: Vec::new(),
     }
 }
 
@@ -344,7 +345,7 @@ fn log_batch_matches_golden_bytes() {
     let batch = LogBatch {
         cluster: [0x11; 16],
         epoch: 2,
-        previous: LogLink { id: LogId { term: 7, index: 1_000 }, fingerprint: Some(5) },
+        previous: LogLink { id: LogId { term: 7, index: 1_000 }, fingerprint: Some(5), chain: None },
         log_time: LogTime(9),
         entries: vec![
             BatchEntry { term: 7, payload: store::Payload::Blank, state_hash: None },

@@ -79,6 +79,7 @@ fn check_rows<E: Engine>(machine: &Machine<E>, model: &Model) {
             | RowKey::Signatures
             | RowKey::Storage
             | RowKey::Sites
+            | RowKey::Followers
             | RowKey::Organiser
             | RowKey::Profiles(_)
             | RowKey::PastRegion(..)

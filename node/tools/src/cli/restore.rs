@@ -289,6 +289,7 @@ fn make(
             membership: membership.clone(),
             record: record.clone(),
             end_sessions,
+            disabled: Vec::new(),
         };
         let disk = RocksDisk::new(&node.data);
         let made = checked.restore(&disk, &succession);

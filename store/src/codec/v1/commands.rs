@@ -139,6 +139,8 @@ choice! {
         36 => SetSites(change: SitesChangeV1),
         37 => DefineOrganiser(change: OrganiserChangeV1),
         38 => DefineProfiles { contest: String, profiles: Vec<ProfileV1> },
+        // Available from feature level 11 on.
+        39 => ExpectFollower { name: String, is_expected: bool },
     }
     nested OnForm { contest: String, station: u64; step: FormStepV1 }
 }

@@ -5,6 +5,7 @@ use tally::aggregate::{Aggregate, Totals};
 use tally::contest::{Contest, ContestOption, Exemption};
 use tally::earlier::{Contestant, EarlierResult};
 use tally::epoch::{EpochRecord, ResentCounts};
+use tally::followers::Followers;
 use tally::neighbourhood::{NeighbourForm, Neighbourhood};
 use tally::options::Options;
 use tally::region::Region;
@@ -304,4 +305,8 @@ record! {
 record! {
     /// Available from feature level 10 on.
     SitesV1 for Sites { nodes: Vec<(u64, String)>, preferred: Vec<String> }
+}
+
+record! {
+    FollowersV1 for Followers { names: Vec<String> }
 }

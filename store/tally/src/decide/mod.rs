@@ -28,6 +28,7 @@ mod definitions;
 mod draft;
 mod end_sessions;
 mod error;
+mod expect_follower;
 mod expire_sessions;
 mod form_step;
 mod found_cluster;
@@ -181,6 +182,7 @@ const fn level_required(command: &Command) -> u32 {
         Command::SetStorage { .. } => crate::storage::BUCKET_LEVEL,
         Command::SetBucketIdentity { .. } => crate::storage::BUCKET_IDENTITY_LEVEL,
         Command::SetSites(_) => crate::sites::SITES_LEVEL,
+        Command::ExpectFollower { .. } => crate::followers::FOLLOWERS_LEVEL,
         Command::DefineOrganiser(_) | Command::DefineProfiles { .. } => crate::organiser::ORGANISER_LEVEL,
         Command::OnForm { step, .. } => form_step::level_required(step),
     }
@@ -251,6 +253,9 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
             set_storage::identify(case, &caller, draft, *before, *after)
         }
         Command::SetSites(change) => set_sites::decide(case, &caller, draft, change),
+        Command::ExpectFollower { name, is_expected } => {
+            expect_follower::decide(case, &caller, draft, name, *is_expected)
+        }
         Command::DefineOrganiser(change) => define_organiser::decide(case, &caller, draft, change),
         Command::DefineProfiles { contest, profiles } => {
             define_profiles::decide(case, &caller, draft, *contest, profiles)

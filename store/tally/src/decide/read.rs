@@ -149,6 +149,7 @@ impl<'a> Rows<'a> {
         log() -> LogState = Log, RowKey::Log;
         storage() -> crate::storage::StorageChoice = Storage, RowKey::Storage;
         sites() -> crate::sites::Sites = Sites, RowKey::Sites;
+        followers() -> crate::followers::Followers = Followers, RowKey::Followers;
         organiser() -> crate::organiser::Organiser = Organiser, RowKey::Organiser;
         profiles(contest: ContestId) -> [crate::organiser::Profile] = Profiles, RowKey::Profiles(contest);
         signatures() -> Signatures = Signatures, RowKey::Signatures;

@@ -180,6 +180,7 @@ impl<'a, S: Source> Check<'a, S> {
             | (RowKey::Signatures, Row::Signatures(_))
             | (RowKey::Storage, Row::Storage(_))
             | (RowKey::Sites, Row::Sites(_))
+            | (RowKey::Followers, Row::Followers(_))
             | (RowKey::Import(..), Row::Import(_))
             | (RowKey::PastRegion(..), Row::PastRegion(_))
             | (RowKey::PastStation(..), Row::PastStation(_))

@@ -230,6 +230,10 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Sites)?, Sites).unwrap_or_default())
     }
 
+    fn followers(&self) -> Result<crate::followers::Followers, Self::Error> {
+        Ok(of_kind!(self.row(&RowKey::Followers)?, Followers).unwrap_or_default())
+    }
+
     /// The organisation that runs the count; empty until it is defined.
     fn organiser(&self) -> Result<Arc<Organiser>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Organiser)?, Organiser).unwrap_or_default())

@@ -225,6 +225,7 @@ fn succession(
     Ok(EpochPlan {
         identity,
         end_sessions,
+        disabled: Vec::new(),
         name: report.name.clone(),
         next_node: NodeId(report.next_node.0.max(highest).saturating_add(NODE_LEAP)),
         membership: membership.map_err(Failure::failed)?,
