@@ -41,6 +41,11 @@ impl DiskLevel {
         (total_bytes / 100).min(bytes / percent) * raised_percent
     }
 
+    /// The free space with which a node on a disk of this size lifts every restriction.
+    pub fn plenty_bytes(total_bytes: u64) -> u64 {
+        Self::NoUploads.bytes(total_bytes, HYSTERESIS_PERCENT)
+    }
+
     /// Returns the disk space level for `space`. `before` is the previous level, which is needed for hysteresis.
     pub(crate) fn after(before: Self, space: Space) -> Self {
         let is_below = |level: &Self| {

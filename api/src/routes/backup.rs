@@ -15,11 +15,12 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use tally::ids::{AttachmentId, LogTime};
-use tally::units;
+use tally::{followers, units};
 
 use super::params::{INTEGER_MAX, Params};
 use super::{HandlerState, json};
 
+const FAILURE_LETTERS_MAX: usize = 500;
 /// Header with the id of the backup.
 const BACKUP: HeaderName = HeaderName::from_static("rakit-backup");
 
@@ -70,8 +71,14 @@ pub(super) async fn manifest(
 pub(super) async fn stored(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
+    params: Params,
 ) -> Result<StatusCode, Problem> {
-    state.ports().backups.note_stored(&id).then_some(StatusCode::NO_CONTENT).ok_or_else(gone)
+    state
+        .ports()
+        .backups
+        .note_stored(&id, device(&params)?)
+        .then_some(StatusCode::NO_CONTENT)
+        .ok_or_else(gone)
 }
 
 pub(super) async fn object(
@@ -117,7 +124,25 @@ fn required_number(params: &Params, name: &str) -> Result<u64, Problem> {
 
 pub(super) async fn log(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
     let after = required_number(&params, "after")?;
-    Ok(octets(StatusCode::OK, state.ports().backups.log(after).await?))
+    let (batch, chain) = state.ports().backups.log(after).await?;
+    let mut response = octets(StatusCode::OK, batch);
+    if let Some(chain) = chain {
+        response.headers_mut().insert("rakit-chain", chain.into());
+    }
+    Ok(response)
+}
+
+fn device(params: &Params) -> Result<Option<String>, Problem> {
+    Ok(params.one("device")?.filter(|device| parse_hex::<8>(device).is_some()).map(str::to_owned))
+}
+
+fn follower_name(params: &Params) -> Result<Option<String>, Problem> {
+    match params.one("name")? {
+        Some(name) if !followers::name_allowed(name) => {
+            Err(Problem::invalid_field("name", texts::follower_name_wrong(followers::NAME_BYTES_MAX)))
+        }
+        name => Ok(name.map(str::to_owned)),
+    }
 }
 
 pub(super) async fn log_stored(
@@ -130,14 +155,29 @@ pub(super) async fn log_stored(
             .ok_or_else(|| Problem::invalid_field("cluster", texts::backup_of_other_history()))?,
         epoch: required_number(&params, "epoch")?,
         log_time: LogTime(required_number(&params, "time_ms")?),
+        name: follower_name(&params)?,
+        behind_ms: params.number("behind_ms", 0, INTEGER_MAX)?.unwrap_or(0),
+        photos_ms: params.number("photos_ms", 0, INTEGER_MAX)?.unwrap_or(0),
+        // Terminals show this text.
+        failure: params.one("failure")?.map(|text| {
+            text.chars().filter(|letter| !letter.is_control()).take(FAILURE_LETTERS_MAX).collect()
+        }),
+        device: device(&params)?,
     };
-    state.ports().backups.note_follower(Some(report)).await?;
+    state.ports().backups.note_follower(report).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(super) async fn unfollow(State(state): State<HandlerState>) -> Result<StatusCode, Problem> {
-    state.ports().backups.note_follower(None).await?;
+pub(super) async fn unfollow(
+    State(state): State<HandlerState>,
+    params: Params,
+) -> Result<StatusCode, Problem> {
+    state.ports().backups.forget_follower(follower_name(&params)?).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) async fn settings(State(state): State<HandlerState>) -> Result<Response, Problem> {
+    Ok(octets(StatusCode::OK, state.ports().backups.settings().await?))
 }
 
 pub(super) async fn attachments(

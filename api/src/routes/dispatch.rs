@@ -177,6 +177,7 @@ fn ops(call: OpsCall, method: MethodFilter) -> Handler {
         Call::GetBackupLog => on(method, backup::log),
         Call::ConfirmBackupLog => on(method, backup::log_stored),
         Call::EndBackupLog => on(method, backup::unfollow),
+        Call::GetBackupSettings => on(method, backup::settings),
         Call::ListBackupFiles => on(method, backup::attachments),
         Call::GetBackupFile => on(method, backup::attachment),
         Call::ListLostAttachments => on(method, attachments::lost),

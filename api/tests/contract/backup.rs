@@ -36,7 +36,7 @@ impl Backups for ModelNode {
         Some(offered()).filter(|offered| offered.id == id)
     }
 
-    fn note_stored(&self, id: &str) -> bool {
+    fn note_stored(&self, id: &str, _device: Option<String>) -> bool {
         id == offered().id
     }
 
@@ -53,12 +53,20 @@ impl Backups for ModelNode {
         async move { Ok(known.then_some((bytes, 10))) }.boxed()
     }
 
-    fn log(&self, after: u64) -> BoxFuture<'_, Result<Bytes, OperationError>> {
-        async move { Ok(format!("after {after}").into()) }.boxed()
+    fn log(&self, after: u64) -> BoxFuture<'_, Result<(Bytes, Option<u64>), OperationError>> {
+        async move { Ok((format!("after {after}").into(), Some(after + 1))) }.boxed()
     }
 
-    fn note_follower(&self, report: Option<FollowerReport>) -> BoxFuture<'_, Result<(), OperationError>> {
-        let is_own = report.is_none_or(|report| report.epoch == 1);
+    fn forget_follower(&self, _name: Option<String>) -> BoxFuture<'_, Result<(), OperationError>> {
+        async { Ok(()) }.boxed()
+    }
+
+    fn settings(&self) -> BoxFuture<'_, Result<Bytes, OperationError>> {
+        async { Ok("settings".into()) }.boxed()
+    }
+
+    fn note_follower(&self, report: FollowerReport) -> BoxFuture<'_, Result<(), OperationError>> {
+        let is_own = report.epoch == 1;
         let refusal = OperationError::Precondition(texts::backup_of_other_history());
         async move { is_own.then_some(()).ok_or(refusal) }.boxed()
     }
@@ -130,7 +138,9 @@ async fn routes_of_the_continuous_backup_check_their_parameters() {
     let send = async |method: &str, path: &str| {
         call(&world.ops, method, &format!("/api/v1/backup/{path}"), &[], None).await
     };
-    assert_eq!(send("GET", "log?after=7").await.text, "after 7");
+    let batch = send("GET", "log?after=7").await;
+    assert!(batch.text == "after 7" && batch.headers["rakit-chain"] == "8");
+    assert_eq!(send("GET", "settings").await.text, "settings");
     let cluster = "0".repeat(32);
     assert_eq!(send("PUT", &format!("log?cluster={cluster}&epoch=1&time_ms=5")).await.status, 204);
     assert_eq!(send("PUT", &format!("log?cluster={cluster}&epoch=2&time_ms=5")).await.status, 409);
@@ -143,6 +153,7 @@ async fn routes_of_the_continuous_backup_check_their_parameters() {
     for (method, wrong) in [
         ("GET", "log"),
         ("GET", "log?after=-1"),
+        ("DELETE", "log?name=a%20b"),
         ("GET", "attachments?next=x"),
         ("PUT", "log?cluster=x&epoch=1&time_ms=5"),
         ("PUT", &format!("log?cluster={cluster}&epoch=1")),

@@ -89,6 +89,12 @@ impl<E: Engine> Cluster<E> {
         membership::sites::set(raft, reads, proposals, change).await
     }
 
+    /// Adds a continuous backup to those that all nodes expect, or removes one.
+    pub async fn expect_follower(&self, name: String, is_expected: bool) -> Result<(), OperateError> {
+        let command = tally::command::Command::ExpectFollower { name, is_expected };
+        self.features().proposals.system(command).await.map(drop)
+    }
+
     /// Records a report of a rollout, or its end. Leadership does not return to a preferred site during a rollout.
     pub fn note_rollout(&self, is_running: bool) {
         self.features().preference.note_rollout(is_running);

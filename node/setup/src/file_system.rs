@@ -4,9 +4,11 @@
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
 use rustix::fs::{FlockOperation, flock};
+use sha2::{Digest as _, Sha256};
 
 use crate::failure::Failure;
 use crate::text;
@@ -29,6 +31,13 @@ pub fn check(directory: &Path) -> Result<(), Failure> {
         )));
     }
     Ok(())
+}
+
+/// Identifies the device that holds `path`, until the machine boots again. Containers of one machine agree on it.
+pub fn device(path: &Path) -> Option<String> {
+    let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
+    let digest = Sha256::digest(format!("{boot}{}", path.metadata().ok()?.dev()));
+    Some(tally::ids::hex(&digest[..8]))
 }
 
 fn has_links(file: &Path) -> bool {

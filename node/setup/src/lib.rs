@@ -20,6 +20,7 @@ pub mod log_key;
 pub mod messages;
 pub mod preflight;
 pub mod settings;
+pub mod settings_copy;
 pub mod shutdown;
 pub mod sites;
 pub mod stderr;

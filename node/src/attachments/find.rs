@@ -7,14 +7,14 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bucket::{Attachment, Bucket, BucketError, Folder};
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 use cluster::AttachmentFailure;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use store::attachments::PART_BYTES_MAX;
 use store::{AttachmentFileReader, RocksDisk, StoreError};
-use tally::ids::{AttachmentId, hex};
+use tally::ids::{AttachmentId, LogTime, hex};
 use tally::storage::{Storage, StorageChoice};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::{AttachmentStore, BACKGROUND_MAX, unavailable};
 
@@ -87,6 +87,23 @@ impl AttachmentStore {
             None if !has_moved => on_nodes,
             found => Ok(found),
         }
+    }
+
+    /// An attachment as a node's disk would have it, wherever it is stored. `None` if there is no intact copy.
+    pub(crate) async fn file(&self, id: AttachmentId, now: LogTime) -> Result<Option<Bytes>, BucketError> {
+        let choice = self.choice();
+        let _permit = timeout(FETCH_DEADLINE, self.downloads.acquire()).await.map_err(unavailable)?;
+        let found = if choice.storage == Storage::Nodes {
+            self.find_on_nodes(id, FETCH_DEADLINE).await
+        } else {
+            self.find(&choice, id).await
+        };
+        let Attachment { bytes, about, .. } = match found {
+            Ok(Some(attachment)) => attachment,
+            Ok(None) | Err(BucketError::Damaged(_)) => return Ok(None),
+            Err(error) => return Err(error),
+        };
+        Ok(Some(store::attachments::file_of(&bytes, id, about, now).map_err(unavailable)?.into()))
     }
 
     async fn find_on_nodes(&self, id: AttachmentId, deadline: Duration) -> Lookup {

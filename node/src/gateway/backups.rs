@@ -10,14 +10,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use api_contract::conditions::BACKUP_LAG_MS_MAX;
+use api_contract::dto::cluster::Follower;
 use api_reads::ports::{Backups, FollowerReport, OfferedBackup, OperationError};
 use bytes::Bytes;
-use cluster::{AttachmentFailure, ReadMode};
+use cluster::ReadMode;
 use futures_util::future::BoxFuture;
+use node_setup::settings_copy::SettingsCopy;
 use parking_lot::Mutex;
 use store::backup::{BackupSource, LogBatch};
 use store::{RocksEngine, StoreError};
 use tally::epoch::EpochRecord;
+use tally::followers::FOLLOWERS_LEVEL;
 use tally::ids::{AttachmentId, LogTime};
 use tally::query::StateQueries as _;
 use tally::units;
@@ -44,8 +48,6 @@ const POLL_INTERVAL: Duration = Duration::from_mins(1);
 const NICENESS: i32 = 15;
 /// Attachment ids in one response.
 const IDS_MAX: usize = 1_000;
-/// Longest wait for an attachment that this node must first fetch from a peer.
-const FETCH_MAX: Duration = Duration::from_secs(5);
 
 struct Offer {
     source: Arc<BackupSource<RocksEngine>>,
@@ -79,6 +81,8 @@ pub(super) struct Offers {
     pub(super) offered_ms: AtomicU64,
     /// Like `offered_ms`, but for the last backup that a client reported as stored.
     pub(super) stored_ms: AtomicU64,
+    /// The device that holds that backup.
+    pub(super) stored_on: Mutex<Option<String>>,
 }
 
 impl Default for Offers {
@@ -90,6 +94,7 @@ impl Default for Offers {
             log_turn: Semaphore::new(1),
             offered_ms: AtomicU64::new(0),
             stored_ms: AtomicU64::new(0),
+            stored_on: Mutex::default(),
         }
     }
 }
@@ -226,9 +231,36 @@ impl Gateway {
         self.cluster.quarantine().map_or(Ok(()), refusal)
     }
 
-    /// How far the continuous backup is behind this node, in milliseconds. `None` if none is expected.
+    /// The continuous backups that this node expects. No follower reports to an edge.
+    pub(super) fn followers(&self) -> Vec<Follower> {
+        let expected = if self.cluster.settings().edge { Vec::new() } else { self.expected_followers() };
+        let named = self.followers.describe(&expected, self.log_time());
+        match self.backup_progress.lag_ms(self.log_time()) {
+            Some(lag_ms) if named.is_empty() => {
+                vec![Follower { reported: true, lag_ms, ..Follower::default() }]
+            }
+            Some(_) | None => named,
+        }
+    }
+
+    fn expected_followers(&self) -> Vec<String> {
+        self.cluster.view().followers().unwrap_or_default().names
+    }
+
+    /// The greatest lag among them, in milliseconds. A node that has just started waits for their reports.
     pub(super) fn backup_lag_ms(&self) -> Option<u64> {
-        self.backup_progress.lag_ms(self.log_time())
+        let known = self.followers().into_iter().filter(|one| one.reported || one.lag_ms > BACKUP_LAG_MS_MAX);
+        known.map(|one| one.lag_ms).max()
+    }
+
+    /// Keeps the time of a follower that the state does not name. `None` forgets it.
+    async fn save_progress(&self, time: Option<LogTime>) -> Result<(), OperationError> {
+        let progress = Arc::clone(&self.backup_progress);
+        if time.is_none() && progress.lag_ms(LogTime(0)).is_none() {
+            return Ok(());
+        }
+        let save = move || time.map_or_else(|| progress.forget(), |time| progress.advance(time));
+        tokio::task::spawn_blocking(save).await.map_err(failed)?.map_err(failed)
     }
 
     /// Age of the last full backup that a client has stored, in milliseconds. `None` if none since the node started.
@@ -266,8 +298,12 @@ impl Backups for Gateway {
         Box::pin(self.offer_new(may_be_stale))
     }
 
-    fn note_stored(&self, id: &str) -> bool {
-        self.offers.find(id, |offer| offer.record_confirmation(&self.offers.stored_ms)).is_some()
+    fn note_stored(&self, id: &str, device: Option<String>) -> bool {
+        let note = |offer: &Offer| {
+            offer.record_confirmation(&self.offers.stored_ms);
+            *self.offers.stored_on.lock() = device;
+        };
+        self.offers.find(id, note).is_some()
     }
 
     fn offered(&self, id: &str) -> Option<OfferedBackup> {
@@ -292,27 +328,58 @@ impl Backups for Gateway {
         })
     }
 
-    fn log(&self, after: u64) -> BoxFuture<'_, Result<Bytes, OperationError>> {
+    fn log(&self, after: u64) -> BoxFuture<'_, Result<(Bytes, Option<u64>), OperationError>> {
         let cluster = self.cluster.clone();
         let read =
             move || LogBatch::read(cluster.log(), cluster.machine(), after).map(|batch| batch.encode());
         Box::pin(async move {
             self.refuse_quarantine()?;
-            read_in_turn(&self.offers.log_turn, read).await
+            let batch = read_in_turn(&self.offers.log_turn, read).await?;
+            Ok((batch, self.cluster.view().chain(after).map_err(failed)?))
         })
     }
 
-    fn note_follower(&self, report: Option<FollowerReport>) -> BoxFuture<'_, Result<(), OperationError>> {
+    fn note_follower(&self, mut report: FollowerReport) -> BoxFuture<'_, Result<(), OperationError>> {
         Box::pin(async move {
             let own = self.cluster.settings();
-            if report.is_some_and(|report| report.cluster != own.cluster || report.epoch != own.epoch) {
+            if report.cluster != own.cluster || report.epoch != own.epoch {
                 return Err(OperationError::Precondition(texts::backup_of_other_history()));
             }
             // A time in the future would silence the alarm until then.
-            let time = report.map(|report| report.log_time.min(self.log_time()));
-            let progress = Arc::clone(&self.backup_progress);
-            let note = move || time.map_or_else(|| progress.forget(), |time| progress.advance(time));
-            tokio::task::spawn_blocking(note).await.map_err(failed)?.map_err(failed)
+            report.log_time = report.log_time.min(self.log_time());
+            let time = report.log_time;
+            let Some(name) = report.name.take() else { return self.save_progress(Some(time)).await };
+            let is_expected = self.expected_followers().contains(&name);
+            self.followers.note(name.clone(), report, is_expected);
+            self.save_progress(if is_expected { None } else { Some(time) }).await?;
+            if !is_expected
+                && self.cluster.view().ledger().is_ok_and(|ledger| ledger.level >= FOLLOWERS_LEVEL)
+            {
+                // The next report tries again.
+                self.cluster.expect_follower(name, true).await.ok();
+            }
+            Ok(())
+        })
+    }
+
+    fn forget_follower(&self, name: Option<String>) -> BoxFuture<'_, Result<(), OperationError>> {
+        Box::pin(async move {
+            for expected in self.expected_followers() {
+                if name.as_ref().is_none_or(|name| *name == expected) {
+                    let ended = self.cluster.expect_follower(expected, false).await;
+                    ended.map_err(|error| OperationError::Unavailable(texts::verbatim(error)))?;
+                }
+            }
+            self.followers.forget(name.as_deref());
+            self.save_progress(None).await
+        })
+    }
+
+    fn settings(&self) -> BoxFuture<'_, Result<Bytes, OperationError>> {
+        let settings = Arc::clone(&self.settings);
+        Box::pin(async move {
+            let copy = tokio::task::spawn_blocking(move || SettingsCopy::of(&settings)).await;
+            Ok(serde_json::to_vec(&copy.map_err(failed)?.map_err(failed)?).map_err(failed)?.into())
         })
     }
 
@@ -320,17 +387,17 @@ impl Backups for Gateway {
         &self,
         after: Option<AttachmentId>,
     ) -> BoxFuture<'_, Result<Vec<AttachmentId>, OperationError>> {
-        Box::pin(async move { self.cluster.list_attachments(after, IDS_MAX).await.map_err(failed) })
+        let cluster = self.cluster.clone();
+        let list = move || cluster.view().attachments(after, IDS_MAX);
+        Box::pin(async move { tokio::task::spawn_blocking(list).await.map_err(failed)?.map_err(failed) })
     }
 
     fn attachment_file(&self, id: AttachmentId) -> BoxFuture<'_, Result<Option<Bytes>, OperationError>> {
         Box::pin(async move {
-            let reader = match self.cluster.open_attachment(id, FETCH_MAX).await {
-                Ok(reader) => reader,
-                Err(AttachmentFailure::Unknown) => return Ok(None),
-                Err(error) => return Err(OperationError::Unavailable(texts::verbatim(error.to_string()))),
-            };
-            read_in_turn(&self.offers.turn, move || reader.file().map(Bytes::from)).await.map(Some)
+            let found = self.attachments.file(id, self.log_time()).await;
+            let found = found.map_err(|cause| OperationError::Unavailable(texts::verbatim(cause)))?;
+            let Some(file) = found else { return Ok(None) };
+            read_in_turn(&self.offers.turn, move || Ok(file)).await.map(Some)
         })
     }
 

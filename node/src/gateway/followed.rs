@@ -1,4 +1,5 @@
-//! Remembers up to which log time a continuous backup has stored the log.
+//! Remembers how far a continuous backup has come that the state does not name: before feature level 11, or if the
+//! follower runs 0.5.0.
 //!
 //! Invariant: the time survives a restart, so a dead follower stays visible. A node that never had a report has none.
 

@@ -353,7 +353,10 @@ impl Gateway {
             .value(ms(self.offers.stored_ms.load(Ordering::Relaxed)));
         if let Some(lag_ms) = self.backup_lag_ms() {
             figures
-                .gauge("rakit_backup_lag_seconds", "Log time that the continuous backup lacks")
+                .gauge(
+                    "rakit_backup_lag_seconds",
+                    "Time that the furthest behind of the continuous backups lacks",
+                )
                 .value(ms(lag_ms));
         }
     }

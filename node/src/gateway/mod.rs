@@ -5,6 +5,7 @@
 
 mod backups;
 mod followed;
+mod followers;
 mod metrics;
 mod operations;
 mod readiness;
@@ -23,6 +24,7 @@ use arc_swap::ArcSwapOption;
 use backups::Offers;
 use cluster::{Cluster, ProposeError, ReadMode};
 use followed::BackupProgress;
+use followers::FollowerReports;
 use futures_util::future::BoxFuture;
 use node_setup::settings::Settings;
 use node_setup::tls::live::LiveTls;
@@ -50,6 +52,10 @@ pub struct Gateway {
     publisher: Arc<OnceLock<Arc<Publisher>>>,
     offers: Arc<Offers>,
     backup_progress: Arc<BackupProgress>,
+    followers: Arc<FollowerReports>,
+    settings: Arc<Settings>,
+    /// Identifies the device of the data directory.
+    device: Option<Arc<str>>,
     tls: Arc<LiveTls>,
     acme: Option<Arc<Replica>>,
     /// This node's public URL, without a trailing slash.
@@ -86,6 +92,9 @@ impl Gateway {
             publisher: Arc::default(),
             offers: Arc::default(),
             backup_progress: Arc::new(BackupProgress::open(&settings.node.data)),
+            followers: Arc::new(FollowerReports::new()),
+            settings: Arc::new(settings.clone()),
+            device: node_setup::file_system::device(&settings.node.data).map(Into::into),
             tls,
             acme: None,
             public_url: settings.listeners.public.url.trim_end_matches('/').into(),

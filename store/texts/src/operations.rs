@@ -145,6 +145,8 @@ catalog! {
         "this node's state is quarantined ({reason}): take the backup from another node";
     backup_of_other_history(): "cadangan itu bukan dari klaster dan epoch ini",
         "that backup is not of this cluster and epoch";
+    follower_name_wrong(most): "nama paling panjang {most} karakter: huruf, angka, dan . _ - : /",
+        "a name has at most {most} characters: letters, digits, and . _ - : /";
     backups_busy(): "cadangan lain sedang diambil; coba lagi", "other backups are being fetched; try again";
     hash_not_remembered():
         "tidak ada hash yang diingat di indeks itu; GET /api/v1/state-hash/points mendaftar yang ada",

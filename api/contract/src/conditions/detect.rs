@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use super::{Condition, list, sites};
-use crate::dto::cluster::{Cluster, Member};
+use crate::dto::cluster::{Cluster, Follower, Member, Signals};
 use crate::dto::roles::{DiskState, NodeRole};
 
 /// A member that lags by more log entries cannot take over leadership.
@@ -15,12 +15,13 @@ const CERTIFICATE_DAYS_MIN: i64 = 14;
 /// A node whose clock is further from the voters' median does not lead.
 const CLOCK_DEVIATION_MS_MAX: u64 = 1_000;
 /// An idle leader writes an entry every ten seconds, so a working backup stays far below this lag.
-const BACKUP_LAG_MS_MAX: u64 = 60_000;
+pub const BACKUP_LAG_MS_MAX: u64 = 60_000;
 const LOG_TIME_AHEAD_MS_MAX: u64 = 10 * 60 * 1_000;
 
 /// All conditions that the answering node knows of, the most severe first.
 pub fn of(cluster: &Cluster) -> Vec<Condition> {
     let mut found = of_cluster(cluster);
+    found.extend(cluster.signals.iter().flat_map(Signals::all_followers).flat_map(|one| of_follower(&one)));
     for member in &cluster.nodes {
         found.extend(of_member(member, cluster).into_iter().map(|one| one.on(member.id, member.role)));
     }
@@ -84,7 +85,6 @@ fn of_cluster(cluster: &Cluster) -> Vec<Condition> {
         (cluster.leader.is_none() || !has_majority(cluster)).then(list::no_leader),
         disks_refuse_forms(cluster).then(list::disks_full),
         cluster.equality.split.map(list::states_split),
-        (signals.backup_lag_ms > Some(BACKUP_LAG_MS_MAX)).then(list::backup_behind),
         (signals.attachments_lost > 0).then(|| list::photos_lost(signals.attachments_lost)),
         (signals.attachments_unscanned > 0).then(|| list::unscanned(signals.attachments_unscanned)),
         (releases.len() > 1).then(|| list::releases(releases.join(", "))),
@@ -94,6 +94,17 @@ fn of_cluster(cluster: &Cluster) -> Vec<Condition> {
         // A node without a majority cannot tell which voters are down.
         sites::Survival::of(cluster).risk().filter(|_| has_majority(cluster)),
         sites::leader_elsewhere(cluster),
+    ];
+    found.into_iter().flatten().collect()
+}
+
+fn of_follower(follower: &Follower) -> Vec<Condition> {
+    let name = if follower.name.is_empty() { String::new() } else { format!(" {}", follower.name) };
+    let found = [
+        follower.failure.as_ref().map(|cause| list::backup_failing(&name).because(cause)),
+        (follower.lag_ms > BACKUP_LAG_MS_MAX).then(|| list::backup_behind(&name)),
+        (follower.photos_lag_ms > BACKUP_LAG_MS_MAX)
+            .then(|| list::backup_photos(&name, follower.photos_lag_ms / 60_000)),
     ];
     found.into_iter().flatten().collect()
 }

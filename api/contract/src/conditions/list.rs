@@ -59,9 +59,15 @@ conditions! {
     StatesSplit: "states-split", Fault, Member, "StatesSplit", states_split(index):
         "data simpul berbeda pada indeks {index}, tanpa mayoritas; hentikan penulisan, simpan semua data, lalu ikuti docs/operating/recover.md",
         "the states differ at index {index}, and none has a majority; stop all writes, keep all data, and follow docs/operating/recover.md";
-    BackupBehind: "backup-behind", Fault, Open, "BackupBehind", backup_behind():
-        "cadangan berkelanjutan tertinggal lebih dari satu menit; periksa `rakit backup follow` dan lognya. Bila sengaja diakhiri: `rakit backup unfollow`",
-        "the continuous backup is over a minute behind; check `rakit backup follow` and its log. If it was ended on purpose: `rakit backup unfollow`";
+    BackupBehind: "backup-behind", Fault, Open, "BackupBehind", backup_behind(follower):
+        "cadangan berkelanjutan{follower} tertinggal lebih dari satu menit; periksa `rakit backup follow` dan lognya. Bila sengaja diakhiri: `rakit backup unfollow{follower}`",
+        "the continuous backup{follower} is over a minute behind; check `rakit backup follow` and its log. If it was ended on purpose: `rakit backup unfollow{follower}`";
+    BackupFailing: "backup-failing", Fault, Open, "ConditionCritical", backup_failing(follower):
+        "cadangan berkelanjutan{follower} gagal; periksa `rakit backup follow` dan lognya",
+        "the continuous backup{follower} fails; check `rakit backup follow` and its log";
+    BackupPhotos: "backup-photos", Warning, Open, "ConditionWarning", backup_photos(follower, minutes):
+        "cadangan berkelanjutan{follower} kekurangan foto sejak {minutes} menit; periksa log `rakit backup follow`, diskanya, dan sambungannya",
+        "the continuous backup{follower} has lacked photos for {minutes} min; check the log of `rakit backup follow`, its disk and its link";
     PhotosLost: "photos-lost", Warning, Open, "AttachmentsMissing", photos_lost(count):
         "{count} foto tidak punya salinan utuh; lihat dengan `rakit attachments lost`",
         "{count} photos have no intact copy; list them with `rakit attachments lost`";

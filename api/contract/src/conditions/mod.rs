@@ -11,7 +11,9 @@ pub mod readiness;
 mod sites;
 
 pub use address::{address_fault, card_warning, is_local_address};
-pub use detect::{LAG_ENTRIES_MAX, disks_refuse_forms, has_majority, lag, of, unreachable};
+pub use detect::{
+    BACKUP_LAG_MS_MAX, LAG_ENTRIES_MAX, disks_refuse_forms, has_majority, lag, of, unreachable,
+};
 pub use list::*;
 pub use sites::Survival;
 use texts::{Bilingual, Language, Message};

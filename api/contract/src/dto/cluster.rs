@@ -94,8 +94,14 @@ pub struct Signals {
     pub log_time_ahead_ms: u64,
     /// Whether the last attempt to build a snapshot failed.
     pub snapshot_failing: bool,
-    /// How far the continuous backup is behind, in milliseconds of log time. Null if the node expects none.
+    /// The greatest lag among `followers`, in milliseconds. Null if the node expects none.
     pub backup_lag_ms: Option<u64>,
+    /// The continuous backups that this node expects.
+    pub followers: Vec<Follower>,
+    /// Identifies the device that holds this node's data.
+    pub device: Option<String>,
+    /// The device that holds the last full backup from this node. Null for a bucket.
+    pub backup_device: Option<String>,
     /// Age of the last full backup that was taken from this node, in milliseconds. Null if none since its start.
     pub backup_age_ms: Option<u64>,
     /// Whether this node expects a certificate from an ACME authority, and has no valid one.
@@ -106,6 +112,36 @@ pub struct Signals {
     pub pages_failing: u64,
     /// Panics since the process started.
     pub panics: u64,
+}
+
+impl Signals {
+    /// `followers`; or a nameless one, if a node of 0.5.0 reports only its lag.
+    pub fn all_followers(&self) -> Vec<Follower> {
+        match self.backup_lag_ms {
+            Some(lag_ms) if self.followers.is_empty() => {
+                vec![Follower { reported: true, lag_ms, ..Follower::default() }]
+            }
+            Some(_) | None => self.followers.clone(),
+        }
+    }
+}
+
+/// What a node knows of one continuous backup.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(default)]
+pub struct Follower {
+    /// Its name. Empty if the node does not know it.
+    pub name: String,
+    /// Whether the node has a report of it.
+    pub reported: bool,
+    /// How much a restore would lack, in milliseconds. Without a report, how long the node has waited for one.
+    pub lag_ms: u64,
+    /// How long it has lacked photos, in milliseconds.
+    pub photos_lag_ms: u64,
+    /// Why it cannot be restored, or takes no full backup.
+    pub failure: Option<String>,
+    /// Identifies the device that holds it. Null for a bucket.
+    pub device: Option<String>,
 }
 
 /// Whether the members' state hashes agree, as far as this node knows.

@@ -31,6 +31,11 @@ const VIEWER: Listeners = &[(Listener::Ops, Access::Operator(OperatorRole::Viewe
 const BACKUP_ROLE: Listeners = &[(Listener::Ops, Access::Operator(OperatorRole::Backup))];
 const ADMIN: Listeners = &[(Listener::Ops, Access::Operator(OperatorRole::Admin))];
 
+const LOG_BATCH: Reply = Reply {
+    headers: &[("Rakit-Chain", "The hash of the log up to `after`, if the node knows it")],
+    ..reply(200, OCTETS)
+};
+
 const MANIFEST: Reply = Reply {
     headers: &[
         ("Rakit-Backup", "The backup's id"),
@@ -130,18 +135,21 @@ routes! {
             => [reply(206, OCTETS)],
             "Part of a backup | Sebagian isi cadangan",
             "The response may be shorter than requested. Continue by Content-Range.";
-        ConfirmBackup: Put "/api/v1/backup/{id}/stored", BACKUP_ROLE, [BACKUP] => [status(204)],
+        ConfirmBackup: Put "/api/v1/backup/{id}/stored", BACKUP_ROLE, [BACKUP, DEVICE] => [status(204)],
             "Confirm a stored backup | Cadangan sudah disimpan", "Send it after the whole backup is stored.";
-        GetBackupLog: Get "/api/v1/backup/log", BACKUP_ROLE, [LOG_AFTER] => [reply(200, OCTETS)],
+        GetBackupLog: Get "/api/v1/backup/log", BACKUP_ROLE, [LOG_AFTER] => [LOG_BATCH],
             "Log entries for a continuous backup | Entri log untuk cadangan berkelanjutan",
             "Only applied entries, up to about 1 MiB.";
-        ConfirmBackupLog: Put "/api/v1/backup/log", BACKUP_ROLE, [LOG_STORED] => [status(204)],
+        ConfirmBackupLog: Put "/api/v1/backup/log", BACKUP_ROLE, [LOG_STORED, DEVICE] => [status(204)],
             "Confirm stored log entries | Log sudah disimpan", "From then on the node reports a backup that lags.";
-        EndBackupLog: Delete "/api/v1/backup/log", ADMIN, [] => [status(204)],
+        EndBackupLog: Delete "/api/v1/backup/log", ADMIN, [FOLLOWER] => [status(204)],
             "End the continuous backup | Akhiri cadangan berkelanjutan",
-            "This node stops reporting a backup that lags.";
+            "The cluster stops reporting a backup that lags.";
+        GetBackupSettings: Get "/api/v1/backup/settings", BACKUP_ROLE, [] => [reply(200, OCTETS)],
+            "Settings for a backup | Pengaturan untuk cadangan",
+            "With the certificate and the key of the public name.";
         ListBackupFiles: Get "/api/v1/backup/attachments", BACKUP_ROLE, [CURSOR] => [reply(200, OCTETS)],
-            "Attachments on this node's disk | Lampiran di diska simpul ini",
+            "Attachments that forms name | Lampiran yang disebut formulir",
             "32 bytes for each SHA-256. The last one, in hexadecimal, is next.";
         GetBackupFile: Get "/api/v1/backup/attachments/{sha256}", BACKUP_ROLE, [] => [reply(200, OCTETS)],
             "An attachment for a backup | Berkas lampiran untuk cadangan", "Its content, then 512 bytes of metadata.";

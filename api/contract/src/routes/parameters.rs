@@ -190,8 +190,14 @@ groups! {
         query("cluster", Values::Pattern("^[0-9a-f]{32}$"), "0197f0c1d2e37a4b8c5d6e7f80910a1b", "Cluster id.")
             .required(),
         query("epoch", Values::Number, "1", "The log's epoch.").required(),
-        query("time_ms", Values::Number, "0", "Log time of the last stored entry.").required(),
+        query("time_ms", Values::Number, "0", "Log time that a restore would reach; 0 for none.").required(),
+        query("name", Values::Text, "node-1", "The follower's name, which the cluster expects from then on."),
+        query("behind_ms", Values::Number, "0", "Time since the follower last had the whole log."),
+        query("photos_ms", Values::Number, "0", "How long it has lacked photos."),
+        query("failure", Values::Text, "disk", "Why it fails."),
     ];
+    DEVICE: [query("device", Values::Pattern("^[0-9a-f]{16}$"), "0197f0c1d2e37a4b", "Identifies the backup's disk.")];
+    FOLLOWER: [query("name", Values::Text, "node-1", "Only this follower.")];
     RANGE: [header("Range", Values::Text, "bytes=0-", "One range of bytes.").required()];
     SECONDS: [query("seconds", Values::Range(1, PROFILE_S_MAX), "10", "Duration of the measurement.")];
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use api_contract::client::{Client, ClientError};
 use api_contract::conditions::{self, Condition, Kind};
-use api_contract::dto::cluster::{Cluster, Member};
+use api_contract::dto::cluster::{Cluster, Follower, Member, Signals};
 use api_contract::dto::rollout::Rollout;
 use clap::Args;
 use node_client::operator::{Operator, OperatorClient, once, settings};
@@ -117,7 +117,7 @@ impl NodePoller {
             }
         }
         self.find_members_ahead(&mut answers).await;
-        answers.share_backup_lag();
+        answers.share_followers();
         answers
     }
 
@@ -199,8 +199,8 @@ impl NodePoller {
 }
 
 impl Answers {
-    /// Gives all nodes the lowest backup lag that a current node knows. The others have only missed a report.
-    fn share_backup_lag(&mut self) {
+    /// Gives all nodes the best report of each follower that a current node has. The others have only missed one.
+    fn share_followers(&mut self) {
         let newest = self.newest().map_or(0, |status| status.index);
         let is_current = |status: &&Cluster| {
             status.leader.is_some()
@@ -208,11 +208,25 @@ impl Answers {
                 && newest - status.index <= conditions::LAG_ENTRIES_MAX
         };
         let current = self.nodes.values().filter(is_current);
-        let Some(lowest) = current.filter_map(|status| status.signals.as_ref()?.backup_lag_ms).min() else {
+        let mut best: BTreeMap<String, Follower> = BTreeMap::new();
+        // Without a report, the longest wait counts.
+        let rank =
+            |one: &Follower| (!one.reported, if one.reported { one.lag_ms } else { u64::MAX - one.lag_ms });
+        for follower in current.filter_map(|status| status.signals.as_ref()).flat_map(Signals::all_followers)
+        {
+            if best.get(&follower.name).is_none_or(|known| rank(&follower) < rank(known)) {
+                best.insert(follower.name.clone(), follower);
+            }
+        }
+        // A node that does not know a follower's name means one of those that have a name.
+        if best.len() > 1 {
+            best.remove("");
+        }
+        if best.is_empty() {
             return;
-        };
+        }
         for signals in self.nodes.values_mut().filter_map(|status| status.signals.as_mut()) {
-            signals.backup_lag_ms = Some(lowest);
+            signals.followers = best.values().cloned().collect();
         }
     }
 

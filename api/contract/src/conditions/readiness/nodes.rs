@@ -1,12 +1,14 @@
 //! Whether the nodes are healthy, and whether the count outlasts their loss.
 
+use std::collections::BTreeSet;
+
 use texts::text;
 
 use super::evidence::{Evidence, Finding, State};
 use crate::conditions::address::{host_of, is_local_address};
 use crate::conditions::sites::is_sound;
 use crate::conditions::{Condition, Kind, Severity};
-use crate::dto::cluster::Member;
+use crate::dto::cluster::{Follower, Member, Signals};
 use crate::dto::roles::NodeRole;
 
 /// A daily backup stays below this age, even if it starts an hour late.
@@ -22,23 +24,50 @@ const SHOWN_ELSEWHERE: &[Kind] = &[
     Kind::NoScanner,
     Kind::Rehearsal,
     Kind::BackupBehind,
+    Kind::BackupFailing,
+    Kind::BackupPhotos,
 ];
 
 pub(super) fn backup(evidence: &Evidence<'_>) -> Finding {
     let language = evidence.language;
-    if let Some(behind) = evidence.of_kinds(State::Failed, &[Kind::BackupBehind]) {
-        return behind;
+    let failed = evidence.of_kinds(State::Failed, &[Kind::BackupFailing, Kind::BackupBehind]);
+    if let Some(found) = failed.or_else(|| evidence.of_kinds(State::Warning, &[Kind::BackupPhotos])) {
+        return found;
     }
     let signals = || evidence.answers.iter().filter_map(|answer| answer.cluster.signals.as_ref());
-    if signals().any(|signals| signals.backup_lag_ms.is_some()) {
+    let followers: Vec<Follower> = signals().flat_map(Signals::all_followers).collect();
+    let is_reported = |name: &str| followers.iter().any(|one| one.name == name && one.reported);
+    if let Some(Follower { name, .. }) = followers.iter().find(|one| !is_reported(&one.name)) {
+        let text = text!(
+            language,
+            "cadangan berkelanjutan {name} belum melapor sejak simpul menyala",
+            "the continuous backup {name} has not reported since the nodes started"
+        );
+        return (State::Warning, text);
+    }
+    let recent =
+        || signals().filter(|one| one.backup_age_ms.is_some_and(|age_ms| age_ms <= BACKUP_AGE_MS_MAX));
+    let mut devices: BTreeSet<_> =
+        followers.iter().filter(|one| one.reported).map(|one| &one.device).collect();
+    devices.extend(recent().map(|one| &one.backup_device));
+    let has_copy = !devices.is_empty();
+    devices.extend(signals().map(|one| &one.device));
+    let has_all_answers = evidence.unasked(|member| member.role == NodeRole::Voter).is_none();
+    if has_copy && has_all_answers && devices.len() == 1 && !devices.contains(&None) {
+        let text = text!(
+            language,
+            "cadangan ada di diska yang sama dengan datanya, jadi ikut hilang; pasang diska lain di direktorinya, atau jalankan `rakit backup follow` di mesin lain",
+            "the backup is on the same device as the data, and is lost with it; mount another disk at its directory, or run `rakit backup follow` on another machine"
+        );
+        return (State::Warning, text);
+    }
+    if !followers.is_empty() {
         return (
             State::Ok,
             text!(language, "cadangan berkelanjutan mutakhir", "the continuous backup is current"),
         );
     }
-    let age_ms = signals().filter_map(|signals| signals.backup_age_ms).min();
-    if let Some(minutes) = age_ms.filter(|age_ms| *age_ms <= BACKUP_AGE_MS_MAX).map(|age_ms| age_ms / 60_000)
-    {
+    if let Some(minutes) = recent().filter_map(|one| one.backup_age_ms).min().map(|age_ms| age_ms / 60_000) {
         let text = text!(
             language,
             "cadangan terakhir diambil {minutes} menit lalu",

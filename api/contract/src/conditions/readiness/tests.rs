@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::*;
 use crate::conditions::{self, Kind, Severity};
-use crate::dto::cluster::{Cluster, Signals};
+use crate::dto::cluster::{Cluster, Follower, Signals};
 use crate::dto::readiness::{Coverage, Readiness};
 
 /// The status of node 1 with the changes of the sample `name`.
@@ -114,6 +114,27 @@ fn each_defect_changes_its_own_check() {
         }
     };
     assert_eq!(trusted(old_backup), "backup warning");
+}
+
+#[test]
+fn backup_passes_once_it_has_reported_and_one_loss_cannot_take_every_copy() {
+    let judged = |nodes: [&str; 3], follower: Option<&str>, reported: bool| {
+        let mut answers = ready();
+        for (answer, device) in answers.iter_mut().zip(nodes.into_iter().cycle()) {
+            let follower = Follower { reported, device: follower.map(Into::into), ..Follower::default() };
+            answer.cluster.signals = Some(Signals {
+                device: Some(device.into()),
+                followers: vec![follower],
+                ..Signals::default()
+            });
+        }
+        judge(&answers, Probe::Trusted).into_iter().find(|check| check.name == "backup").unwrap().state
+    };
+    assert_eq!(judged(["a"; 3], Some("a"), true), State::Warning);
+    assert_eq!(judged(["a"; 3], Some("b"), true), State::Ok);
+    assert_eq!(judged(["a"; 3], None, true), State::Ok);
+    assert_eq!(judged(["a", "b", "c"], Some("a"), true), State::Ok);
+    assert_eq!(judged(["a"; 3], Some("b"), false), State::Warning);
 }
 
 #[test]
