@@ -56,7 +56,9 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
             let began = Instant::now();
             let backups = setup.cluster.folder().join(format!("backups-{old}"));
             let ops = &setup.cluster.nodes()[0].ops;
-            let backup = program::rakit(["backup", files::text(&backups), "--ops", ops, "--json"]).await;
+            let backup =
+                program::rakit(["backup", files::text(&backups), "--no-photos", "--ops", ops, "--json"])
+                    .await;
             report.single(&setup.part, &label("a backup without photos"), "s", began.elapsed().as_secs_f64());
             let bytes = backup.expect_code(0).json()["bytes"].as_f64().expect("a size");
             report.single(&setup.part, &label("size of that backup"), "MB", bytes / 1e6);

@@ -3,9 +3,7 @@
 //! Reaches a running cluster only through the HTTP contract. Opens a data directory only while no node runs on it.
 #![forbid(unsafe_code)]
 
-mod attachment_files;
 pub mod cli;
 pub mod data;
 pub mod poller;
 pub mod rollout;
-mod scratch;

@@ -66,3 +66,31 @@ async fn backup_that_is_a_minute_behind_is_a_fault_until_it_catches_up_or_is_end
     .await;
     assert!(!is_behind(&cluster).await);
 }
+
+#[tokio::test]
+async fn every_node_expects_each_named_follower_until_it_is_ended() {
+    let mut cluster = Cluster::empty().await;
+    cluster.all_ready().await;
+    let (_, _near) = follow(&cluster).await;
+    let status = cluster.ops(0, "/api/v1/cluster").await.unwrap().json();
+    let query = format!("cluster={}&epoch=1&time_ms=1&name=far", status["cluster"].as_str().unwrap());
+    let url = format!("{}/api/v1/backup/log?{query}", cluster.nodes()[0].ops);
+    client::send(cluster.http().put(url)).await.unwrap().expect_status(204);
+    let health = cluster.rakit(&["health"]).await.expect_code(3);
+    assert!(health.stdout.contains("rakit backup unfollow far"), "{health:?}");
+
+    // No node has a report of it now, but the state has its name.
+    cluster.kill(0).await;
+    cluster.restart(0).await;
+    let knows_far = async |node| {
+        cluster.ops(node, "/api/v1/cluster").await.unwrap().json()["signals"]["followers"]
+            .to_string()
+            .contains("\"far\"")
+    };
+    cluster.equal_state().await;
+    assert!(knows_far(0).await && knows_far(1).await && knows_far(2).await);
+    cluster.rakit(&["backup", "unfollow", "other"]).await.expect_code(5);
+    cluster.rakit(&["backup", "unfollow", "far"]).await.expect_code(0);
+    cluster.equal_state().await;
+    assert!(!knows_far(1).await);
+}

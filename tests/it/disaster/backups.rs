@@ -14,7 +14,7 @@ use tests::program::{command, rakit, run, write_file};
 
 use super::{apply, flip, report, restore, verify};
 
-async fn take(dir: &Path, cluster: &Cluster, nodes: &[usize], flags: &[&str]) -> CommandOutput {
+pub(super) async fn take(dir: &Path, cluster: &Cluster, nodes: &[usize], flags: &[&str]) -> CommandOutput {
     let named = nodes.iter().flat_map(|node| ["--ops", &cluster.nodes()[*node].ops]);
     run(command().arg("backup").arg(dir).arg("--json").args(named).args(flags)).await
 }
@@ -88,6 +88,8 @@ async fn restore_applies_the_given_settings_file() {
         + "[timers]\nprofile = \"wan\"\n[sms]\nnumbers = \"+628110000001\"\n"
         + "[attachments]\nupload_url = \"https://foto.example\"\n";
     let old = cluster.write("old.toml", &old);
+    fs::remove_dir_all(backups.join("settings")).unwrap();
+    assert!(verify(&backups).await.expect_code(1).stderr.contains("settings/1-"));
     let plain = rakit(["restore", text(&backups), "--cluster-dir", text(&plain)]).await.expect_code(0);
     assert!(plain.stdout.contains("all settings have their defaults"), "{plain:?}");
 
@@ -143,20 +145,23 @@ async fn backup_of_a_recovered_clone_does_not_displace_the_real_ones() {
     let listed = rakit(["backup", "list", text(&dir), "--json"]).await.expect_code(0).json();
     assert!(listed["backups"][2]["backup"] == second && listed["backups"][2]["epoch"] == 1, "{listed}");
     let pruned = prune_to_one(&dir).await;
-    assert_eq!([&pruned["removed"], &pruned["kept"]], [&json!([first]), &json!([cloned, second])]);
+    assert_eq!([&pruned["removed"], &pruned["kept"]], [&json!([first]), &json!([second, cloned])]);
 
-    cluster.kill_all().await;
-    let _clone = serve(&cluster.nodes()[2..]).await;
-    for done in [verify(&dir).await, restore(&dir, &target, 20_000).await] {
-        assert!(done.json()["backup"] == second && done.json()["forms"] == 1, "{done:?}");
-        let warnings = done.stderr + &done.stdout;
-        assert!(warnings.contains(&format!("does not continue {}", cloned.as_str().unwrap())), "{warnings}");
+    // Both have gone on, so only the operator knows which is real.
+    let [drill, real] = [1, 2].map(|position| listed["histories"][position - 1]["history"].as_str().unwrap());
+    for refused in [verify(&dir).await, restore(&dir, &target, 20_000).await] {
+        assert!(
+            refused.code == 5 && refused.stderr.contains(real) && refused.stderr.contains(drill),
+            "{refused:?}"
+        );
     }
-    let warned = take(&dir, &cluster, &[2], &[]).await.expect_code(0);
-    for warnings in [&warned.json()["notes"].to_string(), &warned.stderr] {
-        assert!(warnings.contains("if one of them is a clone"), "{warned:?}");
-    }
-    assert!(prune_to_one(&dir).await["kept"].as_array().unwrap().contains(&second));
+    let chosen =
+        rakit(["backup", "verify", text(&dir), "--history", real, "--json"]).await.expect_code(0).json();
+    assert!(chosen["backup"] == second && chosen["forms"] == 1, "{chosen}");
+    take(&dir, &cluster, &[0], &["--take-over", drill]).await.expect_code(0);
+    assert_eq!(restore(&dir, &target, 20_000).await.expect_code(0).json()["forms"], 1);
+    let words = ["backup", "prune", text(&dir), "--keep", "9", "--give-up", drill, "--json"];
+    assert_eq!(rakit(words).await.expect_code(0).json()["removed"], json!([cloned]));
 }
 
 #[tokio::test]
@@ -177,16 +182,15 @@ async fn backups_after_a_real_recovery_are_the_newest_and_are_pruned() {
     assert_eq!([&pruned["removed"], &pruned["kept"]], [&json!([first]), &json!([old, second])]);
     assert_eq!(verify(&dir).await.expect_code(0).json()["backup"], second);
 
-    // A damaged last manifest of the old epoch causes only a warning.
+    // The warning about the forms that the recovery lost outlives damage to their manifest.
     let id = old.as_str().unwrap();
     flip(&dir.join(format!("backups/{id}.manifest")));
-    let remedy = format!("delete backups/{id}.manifest and backups/{id}.sha256");
+    let remedy = format!("rakit restore --history {}", id.split('.').nth(1).unwrap());
     let verified = verify(&dir).await.expect_code(0).json();
     assert!(verified["backup"] == second && verified["notes"].to_string().contains(&remedy), "{verified}");
     assert_eq!(prune_to_one(&dir).await["kept"], json!([old, second]));
     fs::remove_dir_all(dir.join("objects")).unwrap();
-    let failed = verify(&dir).await;
-    assert!(failed.code != 0 && failed.stderr.contains(&remedy), "{failed:?}");
+    verify(&dir).await.expect_code(1);
 }
 
 #[tokio::test]
@@ -199,6 +203,5 @@ async fn directory_without_format_is_refused_with_the_remedy() {
         assert!(refused.code == 5 && refused.stderr.contains("line: rakit backup format 1"), "{refused:?}");
     }
     write_file(&dir.join("FORMAT"), "rakit backup format 1\n");
-    let verified = rakit(["backup", "verify", text(&dir)]).await.expect_code(0);
-    assert!(verified.stderr.contains("this backup has no photos"), "{verified:?}");
+    verify(&dir).await.expect_code(0);
 }

@@ -23,7 +23,7 @@ use super::{LEAP, flip, report, shown, up_to, verify};
 const SEED: u64 = 0x5eed_2029;
 
 /// Restores one node into a new directory beside the backups.
-async fn restore(dir: &Path, flags: &[&str]) -> CommandOutput {
+pub(super) async fn restore(dir: &Path, flags: &[&str]) -> CommandOutput {
     let target = dir.with_file_name(format!("restored-{}", uuid::Uuid::new_v4()));
     let port = kit::ports::free(1).unwrap().to_string();
     let words = ["restore", text(dir), "--cluster-dir", text(&target), "--nodes", "1", "--base-port", &port];
@@ -154,7 +154,13 @@ async fn restore_has_the_clusters_hash_at_random_indexes_across_failover_and_kil
     assert!(index > LEAP);
     wait::signed_note(&http, &format!("{}/log/checkpoint", nodes[0].public), 1, None).await;
 
-    let refused = rakit(["backup", "follow", text(&dir), "--ops", &nodes[0].ops]).await.expect_code(5);
+    // The restored cluster goes on in the same directory. Any other cluster is refused.
+    let taken = rakit(["backup", text(&dir), "--ops", &nodes[0].ops]).await.expect_code(0);
+    assert!(taken.stderr.contains(&format!("entries after index {}", at_index["index"])), "{taken:?}");
+    assert_eq!(verify(&dir).await.expect_code(0).json()["forms"], 31);
+    let other = Cluster::single().await;
+    let refused =
+        rakit(["backup", "follow", text(&dir), "--ops", &other.nodes()[0].ops]).await.expect_code(5);
     assert!(refused.stderr.contains("holds backups of cluster"), "{refused:?}");
 }
 
@@ -222,7 +228,7 @@ async fn damaged_or_missing_log_file_is_named_and_fetched_again() {
         follower.stores(fill_log(&officer, revisions).await).await;
     }
     let sealed = || {
-        let mut files = files_below(&dir.join("log/1"));
+        let mut files = files_below(&dir.join("log"));
         files.retain(|file| file.extension().is_some_and(|end| end == "log"));
         files
     };

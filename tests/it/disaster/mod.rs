@@ -5,6 +5,8 @@ mod addresses;
 mod backup_lag;
 mod backups;
 mod continuous;
+mod histories;
+mod repairs;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -84,7 +84,7 @@ async fn phones_return_lost_forms_and_photos_after_a_restore() {
     let mut restored = Vec::new();
     browser::play_with("restore", settings, async |line| {
         if line.get("backup").is_some() {
-            cluster.rakit(&["backup", text(backups)]).await.expect_code(0);
+            cluster.rakit(&["backup", text(backups), "--no-photos"]).await.expect_code(0);
             return Some(json!({}));
         }
         let name = Path::new(line["restore"].as_str()?);

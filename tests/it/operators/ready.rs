@@ -58,6 +58,9 @@ async fn readiness_check_names_each_missing_step() {
     import(&format!("kpps-2,officer,{VILLAGE}")).await;
     cluster.rakit(&["rehearsal", "end", "--reason", "selesai", "--yes"]).await.expect_code(0);
     cluster.rakit(&["backup", text(&cluster.folder().join("backups"))]).await.expect_code(0);
+    assert_eq!(open_checks(&cluster).await.0, "sign-ins warning, backup warning, survival warning");
+    let other_device = tempfile::tempdir_in("/dev/shm").unwrap();
+    cluster.rakit(&["backup", text(other_device.path())]).await.expect_code(0);
     assert_eq!(open_checks(&cluster).await.0, "sign-ins warning, survival warning");
 
     // No photo has failed, so only the trial scan shows that the scanner is dead, and that it is back.

@@ -208,7 +208,7 @@ async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
     let old = &world.cluster;
     let path = |name: &str| old.folder().join(name).to_str().unwrap().to_owned();
     let in_backup = world.named_photo(0).await;
-    rakit(["backup", &path("backups"), "--ops", &old.nodes()[0].ops]).await.expect_code(0);
+    rakit(["backup", &path("backups"), "--no-photos", "--ops", &old.nodes()[0].ops]).await.expect_code(0);
     let newer = world.named_photo(1).await;
     let has_scrubbed = async || world.storage(0).await.filter(|status| status["scrub"]["passes"] == 1);
     wait::until("the old owner's pass", has_scrubbed).await;

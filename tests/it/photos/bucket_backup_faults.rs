@@ -288,6 +288,9 @@ async fn follower_stores_log_and_photos_under_object_lock_with_a_key_that_cannot
     site.world.named_photo(0).await;
     let follower = Follower::start(&site.world.cluster, BACKUPS, &site.world.store_settings);
     follower.follows().await;
+    let second = Follower::start(&site.world.cluster, BACKUPS, &site.world.store_settings);
+    second.prints("another `rakit backup follow`").await;
+    assert_eq!(second.ends().await, Some(4));
     let officer = &site.world.officer;
     site.world.named_photo(1).await;
     site.refuse("PUT /foto/cadangan/log/", 403, "AccessDenied");
@@ -297,8 +300,7 @@ async fn follower_stores_log_and_photos_under_object_lock_with_a_key_that_cannot
     for station in &stations()[3..6] {
         follower.stores(officer.report(station, [3, 2, 1], 0).await).await;
     }
-    wait::until_true("both photos", async || site.world.verify().await.expect_code(0).json()["photos"] == 2)
-        .await;
+    wait::until_true("both photos", async || site.world.verify().await.done()).await;
     assert_eq!(follower.stop(Signal::TERM).await, Some(0));
 
     let follower = Follower::start(&site.world.cluster, BACKUPS, &site.world.store_settings);

@@ -5,8 +5,9 @@ use kit::seaweed::Seaweed;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use tests::cluster::serve;
+use tests::files::text;
 use tests::pictures::{contains, sha256};
-use tests::program::{path_of, run};
+use tests::program::{path_of, rakit, run};
 
 use super::{BACKUPS, World, files_below, large_pdf, name};
 
@@ -51,6 +52,25 @@ async fn cluster_with_photos_is_restored_from_the_bucket_alone() {
     assert!(refused.stderr.contains("is not empty"), "{refused:?}");
     assert_eq!(world.back_up().await.expect_code(0).json()["dir"], BACKUPS);
     assert_restores(&world, &[photo]).await;
+}
+
+#[tokio::test]
+#[ignore = "needs clamd and SeaweedFS"]
+async fn plain_backup_has_the_photos_of_a_bucket_that_is_then_lost() {
+    let (mut store, world) = World::with_bucket(1, &[]).await;
+    let photo = world.named_photo(0).await;
+    let [dir, target] = ["lokal", "new"].map(|name| world.cluster.folder().join(name));
+    let take = ["backup", text(&dir), "--ops", &world.cluster.nodes()[0].ops];
+    rakit([&take[..], &["--no-photos"]].concat()).await.expect_code(0);
+    let refused = rakit(["backup", "verify", text(&dir)]).await.expect_code(1);
+    assert!(refused.stderr.contains("1 of 1 photos are missing"), "{refused:?}");
+    rakit(["backup", "verify", text(&dir), "--no-photos"]).await.expect_code(0);
+    rakit(take).await.expect_code(0);
+    rakit(["backup", "verify", text(&dir)]).await.expect_code(0);
+    store.kill();
+    let new = [tests::cluster::restore(&dir, &target).await];
+    let _process = serve(&new).await;
+    assert_eq!(world.download(&new[0].public, &photo).await, 200);
 }
 
 #[tokio::test]
@@ -134,7 +154,7 @@ async fn failed_bucket_backup_leaves_the_earlier_backup_intact() {
     store.restart(false).await.unwrap();
     assert_eq!(world.verify().await.expect_code(0).json()["sha256"], first["sha256"]);
     for (url, cause) in [("s3://foto/../lain", "must look like"), (BACKUPS, "RAKIT_BUCKET_ENDPOINT")] {
-        let refused = tests::program::rakit(["backup", "list", url]).await.expect_code(2);
+        let refused = rakit(["backup", "list", url]).await.expect_code(2);
         assert!(refused.stderr.contains(cause), "{refused:?}");
     }
 }

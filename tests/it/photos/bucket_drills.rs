@@ -49,7 +49,7 @@ async fn drill_stores_no_verdict_and_takes_over_from_a_living_owner_only_with_th
     let live = &world.cluster.nodes()[0];
     let document = world.named_document(0, suspect_pdf()).await;
     let [backups, target] = ["backups", "drill"].map(|name| world.cluster.folder().join(name));
-    rakit(["backup", text(&backups), "--ops", &live.ops]).await.expect_code(0);
+    rakit(["backup", text(&backups), "--no-photos", "--ops", &live.ops]).await.expect_code(0);
     let environment = live.environment.clone();
     let drill = Node { environment, ..restore(&backups, &target).await };
     let _process = serve(std::slice::from_ref(&drill)).await;

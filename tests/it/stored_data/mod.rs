@@ -180,9 +180,12 @@ async fn authorise(directory: &Path, cluster: &str) {
 
 /// Verifies and restores an earlier release's backup, and checks that the answers equal the recorded ones.
 async fn restored(backup: &Path, recorded: &Value) {
-    let verified = rakit(["backup", "verify", text(backup), "--json"]).await.expect_code(0).json();
-    // Compare only the recorded keys: a later release may add others, such as `photos`.
-    for (key, value) in recorded["backup"].as_object().unwrap() {
+    // The earlier releases left the photos out, unless a follower took the backup.
+    let flags = if backup.join("blobs").exists() { &["--json"][..] } else { &["--json", "--no-photos"] };
+    let verified = rakit([&["backup", "verify", text(backup)], flags].concat()).await.expect_code(0).json();
+    // Compare only the recorded facts: a later release may add others, such as `history`, and has its own notes.
+    let verified = without(verified, &["history"]);
+    for (key, value) in without(recorded["backup"].clone(), &["notes"]).as_object().unwrap() {
         assert_eq!(&verified[key], value, "{key} of {verified}");
     }
     let folder = tempfile::tempdir().unwrap();

@@ -23,6 +23,7 @@ const LAYERED: &[(&str, usize)] = &[
     ("node/setup/src/", 10),
     ("node/client/src/", 5),
     ("node/verify/src/", 20),
+    ("node/backup/src/", 20),
     ("node/publish/src/", 20),
     ("node/sms/src/", 20),
     ("node/import/src/", 10),

@@ -69,6 +69,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     // The `node-` and `chaos` crates depend on no crate with pages or routes, so a change there does not rebuild them.
     ("node-setup", &["api-contract", "api-http", "bucket", "tally", "texts"]),
     ("node-client", &["api-contract", "api-loading", "bucket", "node-setup", "table", "tally"]),
+    ("node-backup", &["api-contract", "bucket", "cluster", "node-client", "node-setup", "store", "tally"]),
     ("node-verify", &["api-contract", "node-client", "node-setup", "tally", "tlog", "transparency"]),
     (
         "node-publish",
@@ -94,6 +95,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
             "api-loading",
             "bucket",
             "cluster",
+            "node-backup",
             "node-client",
             "node-demo",
             "node-import",

@@ -26,7 +26,7 @@ fn text(answer: &Value, key: &str) -> Result<String, RunError> {
 
 async fn backed_up(fleet: &Fleet) -> Result<(String, Value), RunError> {
     let (dir, _) = fleet.back_up().await?;
-    let mut verify = kit::command::rakit(fleet.rakit(), ["--json", "backup", "verify", &dir]);
+    let mut verify = kit::command::rakit(fleet.rakit(), ["--json", "backup", "verify", &dir, "--no-photos"]);
     Ok((dir, operator::json(&mut verify, "the verification of a backup").await?))
 }
 

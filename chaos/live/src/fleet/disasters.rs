@@ -26,10 +26,12 @@ impl Fleet {
         std::fs::remove_dir_all(self.data_of(place)?).map_err(harness)
     }
 
-    /// Takes a backup. Returns its directory and its log index.
+    /// Takes a backup without photos, so that the phones must bring them back. Returns its directory and its log index.
     pub(crate) async fn back_up(&self) -> Result<(String, u64), RunError> {
         let backups = self.folder().join("backups").display().to_string();
-        let taken = operator::json(&mut self.command(&["--json", "backup", &backups]), "a backup").await?;
+        let taken =
+            operator::json(&mut self.command(&["--json", "backup", &backups, "--no-photos"]), "a backup")
+                .await?;
         Ok((backups, operator::number(&taken, "index")?))
     }
 

@@ -17,11 +17,13 @@ use serde_json::json;
 use store::restore::{EpochPlan, NODE_LEAP};
 use store::{Identity, RocksDisk};
 use tally::epoch::{EpochCause, EpochRecord, Omissions};
-use tally::ids::{NodeId, hex};
+use tally::ids::{AccountId, NodeId, hex};
 
-use super::backup::{CheckedState, Place, PointArguments, attachments};
+use super::backup::PointArguments;
 use super::init::next_steps;
 use crate::data;
+use node_backup::{CheckedState, Place, photo_files};
+use node_setup::settings_copy::SettingsCopy;
 
 #[derive(Debug, Args)]
 pub struct Arguments {
@@ -43,9 +45,9 @@ pub struct Arguments {
     /// | Banyaknya simpul
     #[arg(long, value_name = "N", default_value_t = 3)]
     nodes: usize,
-    /// Address of a node, repeated in node order; a single address puts all nodes on that machine
-    /// | Alamat simpul, berulang sesuai urutan; satu alamat berarti semua di mesin itu
-    #[arg(long, value_name = "NAME|IP", default_value = "127.0.0.1")]
+    /// Address of a node, repeated in node order; a single address puts all nodes on that machine; default: a drill on loopback
+    /// | Alamat simpul, berulang sesuai urutan; satu alamat berarti semua di mesin itu; bawaan: latihan di loopback
+    #[arg(long, value_name = "NAME|IP")]
     host: Vec<String>,
     /// Site of a node, repeated in node order; default: that of the old node at the same address
     /// | Lokasi simpul, berulang sesuai urutan; bawaan: lokasi simpul lama di alamat yang sama
@@ -55,8 +57,8 @@ pub struct Arguments {
     /// | Porta pertama: simpul i memakai P+10i (publik), +1 (petugas), +2 (antarsimpul), +3 (operator)
     #[arg(long, value_name = "P", default_value_t = 8080)]
     base_port: u16,
-    /// The rakit.toml of an old node, whose settings the new nodes take over; default: the defaults
-    /// | rakit.toml sebuah simpul lama, yang pengaturannya dipakai simpul baru; bawaan: pengaturan bawaan
+    /// The rakit.toml of an old node, whose settings the new nodes take over; default: those in the backup
+    /// | rakit.toml sebuah simpul lama, yang pengaturannya dipakai simpul baru; bawaan: yang ada di cadangan
     #[arg(long, value_name = "FILE")]
     settings: Option<PathBuf>,
     /// Administrator for the new context.json
@@ -67,6 +69,10 @@ pub struct Arguments {
     /// | Mengakhiri semua sesi dan rahasia SMS, setelah pembobolan; petugas lalu perlu kode baru
     #[arg(long)]
     end_sessions: bool,
+    /// Do not disable the accounts that were disabled after the restore point
+    /// | Tidak menonaktifkan akun yang dinonaktifkan sesudah titik pemulihan
+    #[arg(long)]
+    revive_accounts: bool,
     /// Name directories and nodes from node-0, as releases before 0.3.0 did
     /// | Menamai direktori dan simpul mulai node-0, seperti rilis sebelum 0.3.0
     #[arg(long, env = "RAKIT_NAMES_FROM_ZERO", value_parser = clap::builder::FalseyValueParser::new())]
@@ -74,45 +80,57 @@ pub struct Arguments {
 }
 
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    Place::with(&arguments.dir, |place| restore(place, arguments, output))
+    Place::with(&arguments.dir, async |place| restore(place, arguments, output).await)
 }
 
-fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<(), Failure> {
+async fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     store::check_empty(&arguments.cluster_dir).map_err(|error| data::refused(&error))?;
     let site_names = sites::for_each_node(&arguments.site, arguments.nodes)?;
-    let model = arguments.settings.as_deref().map(old_settings).transpose()?;
-    let checked = CheckedState::find(place, &arguments.point, print_error)?;
-    let manifest = checked.base.verified.manifest.clone();
+    let named_settings = arguments.settings.as_deref().map(old_settings).transpose()?;
+    let checked = CheckedState::find(place, &arguments.point.choice()).await?;
+    warn_of_losses(&checked);
+    let (model, copy) = match named_settings {
+        Some(settings) => (Some(settings), None),
+        None => stored_settings(place, &checked, arguments.host.is_empty()).await.unzip(),
+    };
+    let disabled = if arguments.revive_accounts { Vec::new() } else { disabled_later(place, &checked).await };
+    let manifest = checked.manifest().clone();
     let name = arguments.name.clone().unwrap_or_else(|| manifest.name.clone());
     let blueprint = Blueprint {
         directory: arguments.cluster_dir.clone(),
         name: name.clone(),
         nodes: arguments.nodes,
-        hosts: arguments.host.clone(),
+        hosts: if arguments.host.is_empty() { vec!["127.0.0.1".to_owned()] } else { arguments.host.clone() },
         base_port: arguments.base_port,
         model,
         names_from_zero: arguments.names_from_zero,
     };
     // Later epochs among the backups have used their numbers, even if the restore returns to an earlier one.
-    let epoch = checked.newest_epoch.saturating_add(1);
+    let epoch = checked.newest_epoch().saturating_add(1);
     let leap = NODE_LEAP.saturating_mul(epoch - manifest.meta.epoch);
     let first = checked.ledger().next_node.0.saturating_add(leap);
     let planned = blueprint.plan(first)?;
     let identities = planned.iter().map(|node| data::identity(node.name, epoch));
     let identities = identities.collect::<Result<Vec<_>, _>>()?;
-    let sums = make(&checked, &name, &planned, &identities, arguments.end_sessions)?;
+    let sums = make(&checked, &name, &planned, &identities, arguments.end_sessions, &disabled)?;
+    for (copy, node) in copy.iter().flat_map(|copy| planned.iter().map(move |node| (copy, node))) {
+        copy.write_files(node.data.parent().unwrap_or(&arguments.cluster_dir), &node.settings)?;
+    }
     save_sites(&planned, site_names, checked.membership())?;
     // Copy the attachments to the first node only. The other nodes fetch them from there.
-    let copy_to =
-        |node: &PlannedNode| attachments::for_all(place, |dir| attachments::copy(dir, &node.data, output));
-    let photos = planned.first().map(copy_to).transpose().map_err(|Failure { exit, text }| {
-        let dir = arguments.cluster_dir.display();
-        Failure {
-            exit,
-            text: text!("{text}; hapus {dir} sebelum mengulang", "{text}; remove {dir} before you try again"),
-        }
-    })?;
-    let attachments_lost = planned.first().map_or(Ok(Some(0)), |node| count_lost_attachments(&node.data))?;
+    let first_data = planned.first().map_or(&arguments.cluster_dir, |node| &node.data);
+    let photos =
+        photo_files::restore(place, first_data, output).await.map_err(|Failure { exit, text }| {
+            let dir = arguments.cluster_dir.display();
+            Failure {
+                exit,
+                text: text!(
+                    "{text}; hapus {dir} sebelum mengulang",
+                    "{text}; remove {dir} before you try again"
+                ),
+            }
+        })?;
+    let attachments_lost = count_lost_attachments(first_data)?;
     let made: Vec<_> = planned.iter().map(PlannedNode::made).collect();
     let admin = ContextAccount { username: Some(arguments.admin.clone()), ..ContextAccount::default() };
     let (context, tunnels) = blueprint.context(&made, admin)?;
@@ -124,21 +142,73 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
         "forms": sums.forms, "content_hash": content_hash, "context": context, "photos": photos,
         "photos_lost": attachments_lost, "index": checked.last().index, "entries": checked.entries(),
         "log_time": api_contract::dto::text::time(checked.ledger().log_time),
-        "state_hash": hex(&checked.sums().state.to_be_bytes()), "dropped_through": checked.dropped_through,
+        "state_hash": hex(&checked.sums().state.to_be_bytes()), "dropped_through": checked.dropped_through(),
         "rehearsal": checked.ledger().master_data.rehearsal.is_some(),
+        "history": checked.history.to_string(), "accounts_disabled": disabled.len(),
     });
-    output.answer(&value, || {
-        let mut lines = point_lines(&checked)
-            + &lost_attachments_line(attachments_lost)
-            + &sessions_line(arguments.end_sessions);
-        lines += &settings_line(blueprint.model.as_ref());
-        lines += &text!(
-            "klaster baru {cluster}, epoch {epoch}; sekarang jalankan:",
-            "new cluster {cluster}, epoch {epoch}; now run:"
-        );
-        lines + &next_steps(&blueprint, &made, &context, false, &tunnels)
-    });
+    let summary = point_lines(&checked)
+        + &lost_attachments_line(attachments_lost)
+        + &disabled_line(disabled.len())
+        + &sessions_line(arguments.end_sessions)
+        + &settings_line(blueprint.model.as_ref(), copy.is_some());
+    let next_steps = text!(
+        "klaster baru {cluster}, epoch {epoch}; sekarang jalankan:",
+        "new cluster {cluster}, epoch {epoch}; now run:"
+    ) + &next_steps(&blueprint, &made, &context, false, &tunnels);
+    output.answer(&value, || summary + &next_steps);
     Ok(())
+}
+
+fn warn_of_losses(checked: &CheckedState) {
+    let id = &checked.manifest().id;
+    for damage in &checked.damage {
+        print_error(&text!(
+            "peringatan: {damage}; keadaan yang sama dibuat dari cadangan {id} dan log",
+            "warning: {damage}; the same state is made from backup {id} and the log"
+        ));
+    }
+    for warning in checked.left_behind() {
+        print_error(&warning);
+    }
+}
+
+/// The settings in the backup. A drill gets none that reach the old cluster's name or bucket.
+async fn stored_settings(
+    place: &Place,
+    checked: &CheckedState,
+    is_drill: bool,
+) -> Option<(settings::Settings, SettingsCopy)> {
+    let warn = |failure: &Failure| print_error(&text!("peringatan: {failure}", "warning: {failure}"));
+    let copy = place.settings(checked.history).await.inspect_err(warn).ok()??;
+    let mut model = for_new_cluster(copy.settings().inspect_err(warn).ok()?);
+    if is_drill {
+        model.listeners.https.address = None;
+        model.listeners.http.address = None;
+        model.acme = settings::Acme::default();
+        model.bucket = settings::Bucket::default();
+    }
+    Some((model, copy))
+}
+
+/// A damaged later state must not stop the restore of an earlier one.
+async fn disabled_later(place: &Place, checked: &CheckedState) -> Vec<AccountId> {
+    checked.disabled_later(place).await.unwrap_or_else(|failure| {
+        print_error(&text!(
+            "peringatan: akun yang dinonaktifkan sesudah titik ini tidak diketahui, jadi nonaktifkan lagi sendiri: {failure}",
+            "warning: the accounts that were disabled after this point are not known, so disable them again yourself: {failure}"
+        ));
+        Vec::new()
+    })
+}
+
+fn disabled_line(count: usize) -> String {
+    if count == 0 {
+        return String::new();
+    }
+    text!(
+        "akun yang dinonaktifkan sesudah titik ini, dan tetap nonaktif: {count}\n",
+        "accounts that were disabled after this point, and stay disabled: {count}\n"
+    )
 }
 
 /// Stores the new nodes' sites on the first node. Without `names`, a node takes the site of the member that had its
@@ -174,7 +244,7 @@ fn point_lines(checked: &CheckedState) -> String {
         "keadaan pada indeks {index}, {time}: {forms} formulir, sidik keadaan {hash}\n",
         "the state at index {index}, {time}: {forms} forms, state hash {hash}\n"
     );
-    if let Some(last) = checked.dropped_through {
+    if let Some(last) = checked.dropped_through() {
         lines += &text!(
             "entri sesudahnya, sampai indeks {last}, ada di cadangan tetapi tidak dipulihkan\n",
             "the entries after it, up to index {last}, are in the backups but are not restored\n"
@@ -194,23 +264,26 @@ fn point_lines(checked: &CheckedState) -> String {
 fn old_settings(file: &Path) -> Result<settings::Settings, Failure> {
     const FILE_BYTES_MAX: u64 = 1024 * 1024;
     let content = node_client::table_file::read_text(file, FILE_BYTES_MAX)?;
-    let mut model = settings::parse(&content, &file.display().to_string(), &[])?;
+    settings::parse(&content, &file.display().to_string(), &[]).map(for_new_cluster)
+}
+
+fn for_new_cluster(mut model: settings::Settings) -> settings::Settings {
     // The upload nodes are members of the old cluster, and would still accept its restored sessions.
     model.attachments.upload_url.clear();
-    Ok(model)
+    model
 }
 
 /// Lines that tell the operator what to do about the settings. Each ends with a newline.
-fn settings_line(model: Option<&settings::Settings>) -> String {
+fn settings_line(model: Option<&settings::Settings>, has_files: bool) -> String {
     let Some(model) = model else {
         return text!(
             "semua pengaturan kembali ke bawaan, juga proksi, batas dan nomor SMS; --settings BERKAS mengambil yang lama\n",
             "all settings have their defaults, also proxies, limits and SMS numbers; --settings FILE takes over the old ones\n"
         );
     };
-    let files = model.tls.common_certificate.iter().chain(&model.tls.common_key).chain(&model.acme.ca);
-    let files =
-        files.chain(&model.bucket.ca).chain(&model.bucket.credentials_file).map(|path| path.display());
+    let copied = [&model.tls.common_certificate, &model.tls.common_key, &model.acme.ca, &model.bucket.ca];
+    let files = if has_files { &[][..] } else { &copied }.iter().copied().flatten();
+    let files = files.chain(&model.bucket.credentials_file).map(|path| path.display());
     files.map(|file| text!("salin {file} ke setiap simpul\n", "copy {file} to each node\n")).collect()
 }
 
@@ -225,8 +298,8 @@ pub(super) fn count_lost_attachments(data: &Path) -> Result<Option<u64>, Failure
 pub(super) fn lost_attachments_line(count: Option<u64>) -> String {
     let Some(count) = count else {
         return text!(
-            "foto ada di bucket dan tidak diperiksa; simpul baru perlu [bucket]. Hanya bila klaster lama sudah berakhir, bukan dalam latihan: `rakit attachments move --to bucket --take-over`\n",
-            "the photos are in a bucket and were not checked; the new nodes need [bucket]. Only if the old cluster has ended, never in a drill: `rakit attachments move --to bucket --take-over`\n"
+            "klaster ini menyimpan foto di bucket; `rakit attachments lost` nanti menampilkan yang tidak ada. Hanya bila klaster lama sudah berakhir, bukan dalam latihan: `rakit attachments move --to bucket --take-over`\n",
+            "this cluster keeps its photos in a bucket; `rakit attachments lost` will list those that are missing. Only if the old cluster has ended, never in a drill: `rakit attachments move --to bucket --take-over`\n"
         );
     };
     if count == 0 {
@@ -259,26 +332,27 @@ fn make(
     planned: &[PlannedNode],
     identities: &[Identity],
     end_sessions: bool,
+    disabled: &[AccountId],
 ) -> Result<store::Sums, Failure> {
     let nodes = planned.iter().zip(identities);
     let members: Vec<Member> =
         nodes.clone().map(|(node, identity)| member(&node.settings, identity)).collect();
     let membership = cluster::recovery::first_membership(&members).map_err(Failure::failed)?;
     let highest = identities.iter().map(|identity| identity.node).max().unwrap_or_default();
-    let meta = &checked.base.verified.manifest.meta;
+    let meta = &checked.manifest().meta;
     let last = checked.last();
     let record = EpochRecord {
         cause: EpochCause::Restored,
         at: SystemClock.now(),
         cluster: meta.cluster,
         epoch: meta.epoch,
-        node: NodeId(checked.base.verified.manifest.node),
+        node: NodeId(checked.manifest().node),
         index: last.index,
         term: last.term,
         committed: last.index,
         hash: checked.sums().state,
         given_up: Vec::new(),
-        omitted: Omissions { skipped: Vec::new(), dropped_through: checked.dropped_through },
+        omitted: Omissions { skipped: Vec::new(), dropped_through: checked.dropped_through() },
     };
     let mut sums = store::Sums::default();
     for (node, identity) in nodes {
@@ -289,7 +363,7 @@ fn make(
             membership: membership.clone(),
             record: record.clone(),
             end_sessions,
-            disabled: Vec::new(),
+            disabled: disabled.to_vec(),
         };
         let disk = RocksDisk::new(&node.data);
         let made = checked.restore(&disk, &succession);

@@ -23,11 +23,12 @@ use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::ids::{NodeId, hex};
 
 use super::assessment::{RecoveryAssessment, assess, known, shown};
+use super::backups::{self, Backups};
 use super::bad_entries::{self, EntryLimit, Selection};
 use super::plan::{cost, majority_lives, may_be_lost_after, none_is_sound};
-use crate::attachment_files::carry_over;
 use crate::cli::restore::{count_lost_attachments, lost_attachments_line, member, sessions_line};
 use crate::data;
+use node_backup::attachment_files::carry_over;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Arguments {
@@ -59,6 +60,8 @@ pub(in crate::cli) struct Arguments {
     selection: Selection,
     #[command(flatten)]
     limit: EntryLimit,
+    #[command(flatten)]
+    backups: Backups,
 }
 
 pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
@@ -67,15 +70,24 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     let mut assessment = assess(&directories)?;
     let selected = assessment.best().map(|best| arguments.selection.resolve(best)).transpose()?;
     let (last, omitted): (LogId, Omissions) = selected.unwrap_or_default();
+    let is_trial_needed =
+        !omitted.skipped.is_empty() || (assessment.plan.majority_lives && omitted == Omissions::default());
+    let bad = if is_trial_needed { bad_entries::find(&assessment, arguments.limit)? } else { Vec::new() };
+    bad_entries::refuse_healthy(&omitted.skipped, &bad)?;
     // A majority that stops at an entry is of no use.
-    assessment.plan.majority_lives = assessment.plan.majority_lives
-        && omitted == Omissions::default()
-        && bad_entries::find(&assessment, arguments.limit)?.is_empty();
+    assessment.plan.majority_lives &= omitted == Omissions::default() && bad.is_empty();
     assessment.plan.acknowledged_may_be_lost |= omitted.dropped_through.is_some();
     assessment.plan.kept = last;
     let survivor = choose_survivor(arguments, &directories, &assessment)?;
     let report = survivor.report();
     check_confirmation(arguments, report, &assessment)?;
+    if let Some(newer) = arguments.backups.best(report)?.filter(|backup| backup.ahead > 0) {
+        let verdict = backups::verdict(Some(&newer));
+        return Err(Failure::precondition(text!(
+            "{verdict}; --without-backups merelakan entri itu",
+            "{verdict}; --without-backups gives those entries up"
+        )));
+    }
     let settings = settings::load(&arguments.config, &[])?;
     let name = NodeTls::load(&settings.tls)?.name;
     check_certificate(&name, report)?;

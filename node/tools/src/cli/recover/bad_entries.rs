@@ -11,7 +11,8 @@ use store::{LogId, Payload, RocksDisk};
 use tally::epoch::Omissions;
 
 use super::assessment::RecoveryAssessment;
-use crate::{data, scratch};
+use crate::data;
+use node_backup::scratch;
 
 #[derive(Clone, Copy, Debug, Args)]
 pub(in crate::cli) struct EntryLimit {
@@ -75,6 +76,18 @@ pub(super) fn find(assessment: &RecoveryAssessment, limit: EntryLimit) -> Result
     let Some(best) = assessment.best() else { return Ok(Vec::new()) };
     let scratch = scratch::create()?;
     best.bad_entries(&RocksDisk::new(scratch.path()), limit.work_max()).map_err(|error| data::refused(&error))
+}
+
+/// Refuses to skip an entry that the trial has applied. A trial that has found its maximum tried no later ones.
+pub(super) fn refuse_healthy(skipped: &[u64], bad: &[BadEntry]) -> Result<(), Failure> {
+    let tried_through = bad.get(BAD_ENTRIES_MAX - 1).map_or(u64::MAX, |last| last.index);
+    let is_healthy =
+        |index: &&u64| **index <= tried_through && bad.iter().all(|entry| entry.index != **index);
+    let Some(index) = skipped.iter().find(is_healthy) else { return Ok(()) };
+    Err(Failure::precondition(text!(
+        "--skip {index}: entri itu dapat diterapkan, dan mungkin formulir yang sudah diakui; lewati hanya yang disebut `rakit recover plan`",
+        "--skip {index}: that entry can be applied, and may be an acknowledged form; skip only those that `rakit recover plan` names"
+    )))
 }
 
 pub(super) fn describe(entry: &BadEntry) -> Value {

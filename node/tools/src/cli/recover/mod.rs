@@ -6,6 +6,7 @@
 
 mod apply;
 mod assessment;
+mod backups;
 mod bad_entries;
 mod plan;
 
@@ -26,6 +27,8 @@ pub(super) enum Verb {
         dir: Vec<PathBuf>,
         #[command(flatten)]
         limit: bad_entries::EntryLimit,
+        #[command(flatten)]
+        backups: backups::Backups,
     },
     /// Create a single-node cluster from the best survivor
     /// | Membuat klaster baru dengan satu simpul dari data yang terbaik
@@ -34,7 +37,7 @@ pub(super) enum Verb {
 
 pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
     match verb {
-        Verb::Plan { dir, limit } => plan::run(dir, *limit, output),
+        Verb::Plan { dir, limit, backups } => plan::run(dir, *limit, backups, output),
         Verb::Apply(arguments) => apply::run(arguments, output),
     }
 }

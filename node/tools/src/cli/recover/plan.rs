@@ -13,12 +13,18 @@ use store::restore::{BadEntry, SurvivorReport};
 use tally::ids::hex;
 
 use super::assessment::{RecoveryAssessment, assess, known, shown};
+use super::backups::{self, Backups, BestBackup};
 use super::bad_entries::{self, EntryLimit};
 use crate::cli::restore::lost_attachments_line;
 use crate::data;
 
 /// Exits 5 if no survivor is usable, or if a majority is alive and no recovery is needed.
-pub(super) fn run(directories: &[PathBuf], limit: EntryLimit, output: &Output) -> Result<(), Failure> {
+pub(super) fn run(
+    directories: &[PathBuf],
+    limit: EntryLimit,
+    backups: &Backups,
+    output: &Output,
+) -> Result<(), Failure> {
     let mut assessment = assess(directories)?;
     let bad = bad_entries::find(&assessment, limit)?;
     // A majority that stops at an entry is of no use.
@@ -26,8 +32,17 @@ pub(super) fn run(directories: &[PathBuf], limit: EntryLimit, output: &Output) -
     let disks: Vec<RocksDisk> = directories.iter().map(|directory| RocksDisk::new(directory)).collect();
     let attachments_lost = assessment.best().map(|best| best.lost_attachments(&disks)).transpose();
     let attachments_lost = attachments_lost.map_err(|error| data::refused(&error))?.flatten();
-    let value = describe(directories, &assessment, &bad, attachments_lost)?;
-    output.answer(&value, || assessment_text(directories, &assessment, &bad, attachments_lost));
+    let mut value = describe(directories, &assessment, &bad, attachments_lost)?;
+    let mut lines = assessment_text(directories, &assessment, &bad, attachments_lost);
+    if let Some(best) = assessment.best().filter(|_| !assessment.plan.majority_lives) {
+        let backup =
+            backups.best(best.report()).inspect_err(|failure| output.warn(&failure.text)).unwrap_or_default();
+        value["backup"] = backup.as_ref().map(BestBackup::json).into();
+        if assessment.plan.acknowledged_may_be_lost {
+            lines = format!("{}\n{}", lines.trim_end(), backups::verdict(backup.as_ref()));
+        }
+    }
+    output.answer(&value, || lines);
     if assessment.plan.majority_lives {
         return Err(majority_lives(&assessment));
     }

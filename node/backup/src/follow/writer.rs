@@ -8,11 +8,13 @@ use std::time::Duration;
 use node_setup::failure::Failure;
 use node_setup::messages::print_error;
 use node_setup::text;
-use store::backup::{BackupManifest, LogBatch, LogLink};
+use store::backup::{LogBatch, LogLink};
 use tokio::time::timeout;
 
-use crate::cli::backup::log_files::{Continuation, FileKind, LogFile, LogFolder};
-use crate::cli::backup::log_survey::discontinuity;
+use crate::catalog::Summary;
+use crate::log_files::{Continuation, FileKind, LogFile, LogFolder};
+use crate::log_survey::discontinuity;
+use crate::medium::Medium;
 
 /// An open file is sealed at this size.
 const FILE_BYTES_MAX: usize = 1024 * 1024;
@@ -24,8 +26,8 @@ const STORE_MAX: Duration = Duration::from_secs(30);
 /// Longest wait for the removal of an open file. `prune` removes one that stays.
 const REMOVAL_MAX: Duration = Duration::from_secs(2);
 
-pub(super) struct LogWriter {
-    folder: LogFolder,
+pub(crate) struct LogWriter<D: Medium> {
+    pub(crate) folder: LogFolder<D>,
     /// The content of the open file. Without entries, there is no such file yet.
     batch: LogBatch,
     writes: usize,
@@ -33,14 +35,12 @@ pub(super) struct LogWriter {
 }
 
 /// An empty batch that follows a full backup.
-fn after_backup(backup: &BackupManifest) -> LogBatch {
-    LogBatch {
-        cluster: backup.meta.cluster,
-        epoch: backup.meta.epoch,
-        previous: LogLink::at(backup.meta.applied.unwrap_or_default()),
-        log_time: backup.log_time,
-        entries: Vec::new(),
-    }
+pub(crate) const fn after_backup(
+    epoch: u64,
+    previous: LogLink,
+    Summary { cluster, log_time }: Summary,
+) -> LogBatch {
+    LogBatch { cluster, epoch, previous, log_time, entries: Vec::new() }
 }
 
 /// The batch that the next entries are added to, if `file` holds `batch`.
@@ -48,14 +48,13 @@ fn continued(file: LogFile, batch: LogBatch) -> LogBatch {
     if file.is_sealed() { LogBatch { previous: batch.last(), entries: Vec::new(), ..batch } } else { batch }
 }
 
-impl LogWriter {
-    /// Reads the log after `backup`, and continues where it ends or breaks. So damaged entries are fetched again. The
-    /// inner error names a file of another history.
-    pub(super) async fn resume(
-        folder: LogFolder,
-        backup: &BackupManifest,
+impl<D: Medium> LogWriter<D> {
+    /// Reads the log after the empty `batch`, and continues where it ends or breaks. So damaged entries are fetched
+    /// again. The inner error names a file of another history.
+    pub(crate) async fn resume(
+        folder: LogFolder<D>,
+        mut batch: LogBatch,
     ) -> Result<Result<Self, String>, Failure> {
-        let mut batch = after_backup(backup);
         // A full backup may be newer than the log. The cluster may still have the entries between them.
         if let Some((file, end)) = folder.end().await?
             && end.last().id.index <= batch.last().id.index
@@ -86,21 +85,25 @@ impl LogWriter {
         Ok(Ok(Self::new(folder, batch)))
     }
 
-    const fn new(folder: LogFolder, batch: LogBatch) -> Self {
+    const fn new(folder: LogFolder<D>, batch: LogBatch) -> Self {
         Self { folder, batch, writes: 0, written_bytes: 0 }
     }
 
     /// The newest stored entries. Its last entry and its time are the end of the log.
-    pub(super) const fn batch(&self) -> &LogBatch {
+    pub(crate) const fn batch(&self) -> &LogBatch {
         &self.batch
     }
 
     /// Stores entries that follow [`Self::batch`].
-    pub(super) async fn append(&mut self, next: &LogBatch) -> Result<(), Failure> {
+    pub(crate) async fn append(&mut self, next: &LogBatch) -> Result<(), Failure> {
         if next.entries.is_empty() {
             return Ok(());
         }
         let mut grown = self.batch.clone();
+        if grown.entries.is_empty() {
+            // The node may know a chain hash that the stored log lacks.
+            grown.previous.chain = grown.previous.chain.or(next.previous.chain);
+        }
         grown.entries.extend_from_slice(&next.entries);
         grown.log_time = grown.log_time.max(next.log_time);
         let bytes = grown.encode();
@@ -129,8 +132,7 @@ impl LogWriter {
     }
 
     /// Records that the entries up to a later full backup are lost, and continues after it.
-    pub(super) async fn skip_to(&mut self, backup: &BackupManifest) -> Result<(), Failure> {
-        let next = after_backup(backup);
+    pub(crate) async fn skip_to(&mut self, next: LogBatch) -> Result<(), Failure> {
         let kind = FileKind::Gap { last: next.last().id.index };
         self.write(LogFile { first: self.batch.last().id.next_index(), kind }, b"1\n").await?;
         self.begin(next);
@@ -158,40 +160,38 @@ impl LogWriter {
 mod tests {
     use bytes::Bytes;
     use store::backup::BatchEntry;
-    use store::{LogId, Payload, SnapshotMeta};
+    use store::{LogId, MemoryDisk, Payload};
     use tally::ids::LogTime;
 
     use super::*;
-    use crate::cli::backup::catalog::Position;
-    use crate::cli::backup::log_survey::{LogSurvey, surplus};
-    use crate::cli::backup::place::Place;
+    use crate::log_survey::{LogSurvey, surplus};
 
-    fn backup(index: u64) -> BackupManifest {
-        BackupManifest {
-            id: index.to_string(),
-            name: String::new(),
-            node: 1,
-            log_time: LogTime(index),
-            revisions: 0,
-            meta: SnapshotMeta {
-                epoch: 1,
-                applied: Some(LogId { term: 1, index }),
-                ..SnapshotMeta::default()
-            },
-            objects: Vec::new(),
-        }
+    type Place = crate::Place<MemoryDisk>;
+
+    fn place() -> Place {
+        let disk = MemoryDisk::new();
+        disk.store("FORMAT", b"").unwrap();
+        Place::on(disk)
     }
 
-    async fn folder(place: &Place) -> LogFolder {
-        LogFolder::open(place, 1).await.unwrap()
+    fn backup(index: u64) -> LogBatch {
+        after_backup(
+            1,
+            LogLink::at(LogId { term: 1, index }),
+            Summary { cluster: [0; 16], log_time: LogTime(index) },
+        )
     }
 
-    async fn resume(place: &Place, index: u64) -> LogWriter {
-        LogWriter::resume(folder(place).await, &backup(index)).await.unwrap().unwrap()
+    async fn folder(place: &Place) -> LogFolder<MemoryDisk> {
+        LogFolder::open(place, "1-00000001".parse().unwrap()).await.unwrap()
+    }
+
+    async fn resume(place: &Place, index: u64) -> LogWriter<MemoryDisk> {
+        LogWriter::resume(folder(place).await, backup(index)).await.unwrap().unwrap()
     }
 
     /// Appends one entry of `bytes` at a time, up to the index `last`.
-    async fn fill(writer: &mut LogWriter, last: u64, bytes: usize) {
+    async fn fill(writer: &mut LogWriter<MemoryDisk>, last: u64, bytes: usize) {
         while writer.batch().last().id.index < last {
             let payload = Payload::Proposal(Bytes::from(vec![7; bytes]));
             let entries = vec![BatchEntry { term: 1, payload, state_hash: None }];
@@ -205,8 +205,7 @@ mod tests {
 
     #[tokio::test]
     async fn appends_share_a_file_across_restarts() {
-        let directory = tempfile::tempdir().unwrap();
-        let place = Place::new(directory.path()).unwrap();
+        let place = place();
         fill(&mut resume(&place, 10).await, 20, 10).await;
         // The newest full backup is later than the log.
         let mut writer = resume(&place, 25).await;
@@ -221,8 +220,7 @@ mod tests {
     async fn damaged_and_missing_files_are_found_and_then_fetched_again() {
         const THIRD: usize = FILE_BYTES_MAX / 3 + 1;
         for is_missing in [false, true] {
-            let directory = tempfile::tempdir().unwrap();
-            let place = Place::new(directory.path()).unwrap();
+            let place = place();
             fill(&mut resume(&place, 10).await, 20, THIRD).await;
             let stored = folder(&place).await;
             let second = LogFile { first: 14, kind: FileKind::Sealed { last: 16 } };
@@ -243,14 +241,13 @@ mod tests {
 
     #[tokio::test]
     async fn entries_of_a_second_follower_count_beside_a_sealed_file() {
-        let directory = tempfile::tempdir().unwrap();
-        let place = Place::new(directory.path()).unwrap();
+        let place = place();
         let [mut first, mut second] = [resume(&place, 10).await, resume(&place, 10).await];
         first.writes = WRITES_MAX;
         fill(&mut first, 11, 10).await;
         fill(&mut second, 13, 10).await;
         assert_eq!(resume(&place, 10).await.batch().last().id.index, 13);
-        assert_eq!(surplus(&folder(&place).await, &[Position::of(&backup(10))]).await.unwrap(), []);
+        assert_eq!(surplus(&folder(&place).await, 10).await.unwrap(), []);
         assert_eq!(faults(&place).await, [""; 0]);
         // Its next entry has another payload, as in another history.
         fill(&mut first, 13, 20).await;
@@ -262,17 +259,16 @@ mod tests {
 
     #[tokio::test]
     async fn gap_is_no_fault_and_is_pruned_with_the_backups_before_it() {
-        let directory = tempfile::tempdir().unwrap();
-        let place = Place::new(directory.path()).unwrap();
+        let place = place();
         let mut writer = resume(&place, 10).await;
         fill(&mut writer, 12, 10).await;
-        writer.skip_to(&backup(30)).await.unwrap();
+        writer.skip_to(backup(30)).await.unwrap();
         fill(&mut writer, 32, 10).await;
         assert_eq!(faults(&place).await, [""; 0]);
         let stored = folder(&place).await;
         assert!(matches!(stored.after(12).await.unwrap(), Continuation::Gap(30)));
         for (oldest, removed) in [(10, &[][..]), (11, &[]), (30, &[11, 13]), (31, &[11, 13])] {
-            let files = surplus(&stored, &[Position::of(&backup(oldest))]).await.unwrap();
+            let files = surplus(&stored, oldest).await.unwrap();
             assert_eq!(files.iter().map(|file| file.first).collect::<Vec<_>>(), removed, "{oldest}");
         }
     }

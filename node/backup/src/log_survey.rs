@@ -1,4 +1,4 @@
-//! Describes, checks and prunes the stored log of an epoch.
+//! Describes, checks and prunes the stored log of a history.
 //!
 //! Invariant: between the first and the last stored entry, each entry is in an intact file, in a recorded gap, or named
 //! in a fault.
@@ -9,23 +9,24 @@ use serde_json::{Value, json};
 use store::backup::LogLink;
 use tally::ids::LogTime;
 
-use super::catalog::Position;
-use super::log_files::{FileKind, LogFile, LogFolder, missing};
+use crate::catalog::HistoryId;
+use crate::log_files::{FileKind, LogFile, LogFolder, missing};
+use crate::medium::Medium;
 
 /// First and last index.
 type Span = (u64, u64);
 
-pub(super) struct LogSurvey {
-    epoch: u64,
+pub(crate) struct LogSurvey {
+    pub(crate) history: HistoryId,
     first: u64,
     /// Index and time of the newest readable entry.
     end: Option<(u64, LogTime)>,
     files: usize,
     gaps: Vec<Span>,
     /// Damaged or missing entries.
-    pub(super) faults: Vec<String>,
+    pub(crate) faults: Vec<String>,
     /// Damaged files whose entries other files have.
-    pub(super) warnings: Vec<String>,
+    pub(crate) warnings: Vec<String>,
 }
 
 /// The parts of `whole` that none of `spans` covers.
@@ -44,8 +45,12 @@ fn uncovered((mut next, last): Span, spans: &[Span]) -> Vec<Span> {
 }
 
 impl LogSurvey {
-    /// Trusts the names of sealed files, unless `reads_all` is set. `backups` are the indexes of the epoch's backups.
-    pub(super) async fn of(folder: &LogFolder, backups: &[u64], reads_all: bool) -> Result<Self, Failure> {
+    /// Trusts the names of sealed files, unless `reads_all` is set. `backups` are the indexes of its full backups.
+    pub(crate) async fn of<D: Medium>(
+        folder: &LogFolder<D>,
+        backups: &[u64],
+        reads_all: bool,
+    ) -> Result<Self, Failure> {
         let mut intact = Vec::new();
         let mut gaps = Vec::new();
         let mut damaged = Vec::new();
@@ -77,12 +82,12 @@ impl LogSurvey {
         let first = known.iter().map(|span| span.0).min().unwrap_or(1);
         let last = known.iter().map(|span| span.1).max().unwrap_or(0);
         let holes =
-            uncovered((first, last), &known).into_iter().map(|(from, to)| missing(folder.epoch, from, to));
+            uncovered((first, last), &known).into_iter().map(|(from, to)| missing(folder.history, from, to));
         // A follower begins at a backup. If none is there, either that backup or the first file is gone.
         let before = backups.iter().filter(|index| **index < first).max().filter(|index| **index + 1 < first);
-        let beginning = before.map(|index| missing(folder.epoch, index + 1, first - 1));
+        let beginning = before.map(|index| missing(folder.history, index + 1, first - 1));
         Ok(Self {
-            epoch: folder.epoch,
+            history: folder.history,
             first,
             end: folder.end().await?.map(|(_, batch)| (batch.last().id.index, batch.log_time)),
             files: folder.files.len(),
@@ -92,22 +97,22 @@ impl LogSurvey {
         })
     }
 
-    pub(super) fn json(&self) -> Value {
+    pub(crate) fn json(&self) -> Value {
         let gaps = self.gaps.iter().map(|(first, last)| json!({"first": first, "last": last}));
         json!({
-            "epoch": self.epoch, "first": self.first, "last": self.end.map(|(index, _)| index),
+            "history": self.history.to_string(), "epoch": self.history.epoch, "first": self.first, "last": self.end.map(|(index, _)| index),
             "log_time": self.end.map(|(_, time)| api_contract::dto::text::time(time)),
             "files": self.files, "gaps": gaps.collect::<Vec<_>>(), "faults": self.faults,
         })
     }
 
-    pub(super) fn lines(&self) -> Vec<String> {
-        let Self { epoch, first, files, .. } = self;
+    pub(crate) fn lines(&self) -> Vec<String> {
+        let Self { history, first, files, .. } = self;
         let range = self.end.map(|(last, time)| {
             let time = api_contract::dto::text::time(time);
             text!(
-                "log epoch {epoch}: indeks {first} sampai {last}, {time}, {files} berkas",
-                "log of epoch {epoch}: index {first} to {last}, {time}, {files} files"
+                "log riwayat {history}: indeks {first} sampai {last}, {time}, {files} berkas",
+                "log of history {history}: index {first} to {last}, {time}, {files} files"
             )
         });
         let gaps = self.gaps.iter().map(|(first, last)| gap_line(*first, *last));
@@ -115,22 +120,19 @@ impl LogSurvey {
     }
 }
 
-pub(super) fn discontinuity(key: &str, index: u64) -> String {
+pub(crate) fn discontinuity(key: &str, index: u64) -> String {
     text!("{key} bukan lanjutan entri {index}", "{key} does not continue entry {index}")
 }
 
-pub(super) fn gap_line(first: u64, last: u64) -> String {
+pub(crate) fn gap_line(first: u64, last: u64) -> String {
     text!(
         "celah: klaster membuang entri {first} sampai {last} sebelum tersalin; cadangan penuh pada indeks {last} memuat hasilnya",
         "gap: the cluster purged entries {first} to {last} before they were copied; the full backup at index {last} has their result"
     )
 }
 
-/// The files that no restore from the `kept` backups can need.
-pub(super) async fn surplus(folder: &LogFolder, kept: &[Position]) -> Result<Vec<LogFile>, Failure> {
-    let oldest = kept.iter().filter(|backup| backup.epoch == folder.epoch).map(|backup| backup.index).min();
-    let is_given_up = kept.iter().any(|backup| backup.epoch > folder.epoch);
-    let Some(oldest) = oldest.or(is_given_up.then_some(u64::MAX)) else { return Ok(Vec::new()) };
+/// The files that no restore from a full backup at the index `oldest` or later can need.
+pub(crate) async fn surplus<D: Medium>(folder: &LogFolder<D>, oldest: u64) -> Result<Vec<LogFile>, Failure> {
     let mut surplus = Vec::new();
     for file in folder.files.keys().copied() {
         let is_surplus = match file.last() {

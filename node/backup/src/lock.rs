@@ -20,7 +20,7 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 
 use crate::attachment_files::is_hexadecimal;
 
-pub(super) const LOCKS: &str = "locks";
+pub(crate) const LOCKS: &str = "locks";
 /// A lock of this age, by the object store's clock, counts as abandoned by a killed command.
 const STALE_S: i64 = 30 * 60;
 /// The holder fails if it has not renewed the lock for this long. Shorter than `STALE_S`.
@@ -38,19 +38,19 @@ static IS_FREE: LazyLock<Arc<AtomicBool>> = LazyLock::new(|| Arc::new(AtomicBool
 static ARE_SIGNALS_HANDLED: AtomicBool = AtomicBool::new(false);
 
 /// For a command that listens for SIGINT and SIGTERM itself. It calls [`wait_until_free`] before it exits.
-pub(super) fn leave_signals_to_caller() {
+pub(crate) fn leave_signals_to_caller() {
     ARE_SIGNALS_HANDLED.store(true, Ordering::SeqCst);
 }
 
 /// Waits until another thread has released its lock. After [`RELEASE_AFTER_SIGNAL_MAX`], the lock is left to expire.
-pub(super) async fn wait_until_free() {
+pub(crate) async fn wait_until_free() {
     let began = tokio::time::Instant::now();
     while !IS_FREE.load(Ordering::SeqCst) && began.elapsed() < RELEASE_AFTER_SIGNAL_MAX {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
 
-pub(super) struct Lock<'a> {
+pub(crate) struct Lock<'a> {
     bucket: &'a Bucket,
     key: String,
     /// Wall time of the last renewal. Unlike an `Instant`, wall time advances while the machine sleeps.
@@ -60,7 +60,7 @@ pub(super) struct Lock<'a> {
 impl<'a> Lock<'a> {
     /// Runs `work` while no other command changes these backups. SIGINT and SIGTERM cancel `work` and release the
     /// lock. A process holds one lock at a time.
-    pub(super) async fn hold<T>(
+    pub(crate) async fn hold<T>(
         bucket: &'a Bucket,
         work: impl AsyncFnOnce(&mut Self) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
@@ -142,7 +142,7 @@ impl<'a> Lock<'a> {
     }
 
     /// Renews the lock when due, and fails if it has expired. Call it before each change.
-    pub(super) async fn renew(&mut self) -> Result<(), Failure> {
+    pub(crate) async fn renew(&mut self) -> Result<(), Failure> {
         let now_ms = SystemClock.now().0;
         let age_ms = now_ms.abs_diff(self.renewed_ms);
         if age_ms > HELD_MS_MAX {

@@ -15,7 +15,7 @@ use rustix::fs::syncfs;
 pub(crate) const ATTACHMENTS: &str = "blobs";
 
 /// Links or copies the attachments of an old data directory into a new one. Returns how many were added.
-pub(crate) fn carry_over(old: &Path, new: &Path) -> io::Result<u64> {
+pub fn carry_over(old: &Path, new: &Path) -> io::Result<u64> {
     let (old, new) = (old.join(ATTACHMENTS), new.join(ATTACHMENTS));
     let mut taken = 0_u64;
     for shard in &shards(&old)? {

@@ -7,7 +7,7 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use tempfile::{Builder, TempDir};
 
-pub(crate) fn create() -> Result<TempDir, Failure> {
+pub fn create() -> Result<TempDir, Failure> {
     let created =
         Builder::new().prefix("rakit-scratch-").permissions(Permissions::from_mode(0o700)).tempdir();
     created.map_err(|error| {

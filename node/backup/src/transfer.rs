@@ -1,50 +1,30 @@
-//! The location of backups: a directory, or a prefix in a bucket. Both have the same layout ([`store::backup`]).
+//! Copies full backups between a bucket and its scratch directory.
 //!
-//! Invariant: checks and restores always read a local directory. Files in a bucket are first downloaded to a temporary
-//! directory. A manifest is uploaded after its objects and deleted before them.
+//! Invariant: a manifest is uploaded after its objects and deleted before them.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
 
 use bucket::{Bucket, ListedFile};
-use node_client::transfer::{
-    archived, bucket_address, download, download_unless_archived, on_disk, upload_file,
-};
+use node_client::transfer::{archived, download, download_unless_archived, on_disk, upload_file};
 use node_setup::failure::Failure;
 use node_setup::messages::print_error;
-use node_setup::{settings, text};
-use store::RocksDisk;
-use store::backup::{BACKUP_FORMAT, BackupDirectory, BackupManifest, BackupObject};
-use tally::ids::hex;
+use node_setup::text;
+use store::backup::{BackupDirectory, BackupManifest, FORMAT, object_path};
 
-use super::lock::{LOCKS, Lock};
-use crate::{data, scratch};
+use crate::lock::{LOCKS, Lock};
+use crate::medium::Medium;
+use crate::place::{Place, WITHOUT_BACKUPS};
+use crate::{refused, scratch};
 
-pub(super) const FORMAT: &str = "FORMAT";
 /// Size limit for a downloaded manifest. A larger one is truncated, and then counts as damaged.
 const MANIFEST_BYTES_MAX: u64 = 128 * 1024 * 1024;
 
-/// A directory of backups, or a bucket.
-pub struct Place {
-    /// The path or URL as the operator typed it.
-    pub(super) name: PathBuf,
-    remote: Option<(settings::Bucket, tempfile::TempDir)>,
-    /// Hashes of the objects that were downloaded from the bucket and found intact.
-    intact: BTreeSet<[u8; 32]>,
-    /// Whether the bucket has returned its `FORMAT`.
-    has_format: bool,
-}
-
 /// What to do about an object that the store has archived.
 #[derive(Clone, Copy, Eq, PartialEq)]
-pub(super) enum Archived {
+pub(crate) enum Archived {
     Fail,
     /// Treat it as missing, because a node has the file.
     Skip,
-}
-
-fn object_key(object: &BackupObject) -> String {
-    format!("objects/{:02x}/{}", object.sha256[0], hex(&object.sha256))
 }
 
 /// The keys of a backup's checksum file and manifest, in the order in which they are written.
@@ -53,7 +33,7 @@ fn manifest_keys(id: &str) -> [String; 2] {
 }
 
 /// Lists the manifests and their checksum files, and ignores other files.
-pub(super) async fn list_manifests(bucket: &Bucket) -> Result<Vec<ListedFile>, Failure> {
+pub(crate) async fn list_manifests(bucket: &Bucket) -> Result<Vec<ListedFile>, Failure> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
     let mut files = bucket.entries("backups/").await?.files;
     files.retain(|file| {
@@ -70,72 +50,22 @@ fn overtaken() -> Failure {
     ))
 }
 
-impl Place {
-    /// The backup location `name`, which is a directory or a bucket address.
-    pub(super) fn new(name: &Path) -> Result<Self, Failure> {
-        let remote = bucket_address(name)
-            .map(node_setup::bucket::settings_for)
-            .transpose()?
-            .map(|settings| scratch::create().map(|scratch| (settings, scratch)));
-        Ok(Self {
-            name: name.to_owned(),
-            remote: remote.transpose()?,
-            intact: BTreeSet::new(),
-            has_format: false,
-        })
-    }
-
-    /// Runs `command` on the backup location `name`. Its failure names that location, not a temporary copy.
-    pub fn with<T>(name: &Path, command: impl FnOnce(&mut Self) -> Result<T, Failure>) -> Result<T, Failure> {
-        let mut place = Self::new(name)?;
-        command(&mut place).map_err(|Failure { exit, text }| Failure {
-            exit,
-            text: text.replace(&place.dir().display().to_string(), &name.display().to_string()),
-        })
-    }
-
-    pub fn dir(&self) -> &Path {
-        self.remote.as_ref().map_or(&self.name, |(_, scratch)| scratch.path())
-    }
-
-    /// A bucket client on the current Tokio runtime; `None` if the backups are in a directory.
-    pub(super) fn bucket(&self) -> Result<Option<Bucket>, Failure> {
-        self.remote.as_ref().map(|(settings, _)| node_setup::bucket::connect_command(settings)).transpose()
-    }
-
-    /// Opens the backups for reading. Those in a bucket need [`Self::fetch_manifests`] first.
-    pub(super) fn open(&self) -> Result<BackupDirectory<RocksDisk>, Failure> {
-        self.require_format()?;
-        BackupDirectory::open(RocksDisk::new(self.dir())).map_err(|error| data::refused(&error))
-    }
-
-    /// Fails with the remedy if a directory has backups but no `FORMAT`, like a copy of a bucket that lost it.
-    pub(super) fn require_format(&self) -> Result<(), Failure> {
-        let format = self.dir().join(FORMAT);
-        let mut files = std::fs::read_dir(self.dir().join("backups")).into_iter().flatten().flatten();
-        if format.exists() || !files.any(|file| file.path().extension().is_some_and(|end| end == "manifest"))
-        {
-            return Ok(());
-        }
-        let shown = format.display();
-        Err(Failure::precondition(text!(
-            "{shown} tidak ada; buat berkas itu dengan satu baris: rakit backup format {BACKUP_FORMAT}",
-            "{shown} is missing; create that file with the one line: rakit backup format {BACKUP_FORMAT}"
-        )))
-    }
-
+impl<D: Medium> Place<D> {
     /// Copies the list of backups from the bucket. An archived manifest stays empty, and so counts as damaged.
-    pub(super) async fn fetch_manifests(&mut self) -> Result<(), Failure> {
-        let Some(bucket) = self.bucket()? else { return Ok(()) };
+    pub(crate) async fn fetch_manifests(&mut self) -> Result<(), Failure> {
+        let Some(bucket) = self.bucket.clone() else { return Ok(()) };
         let url = bucket.url();
         let top = bucket.entries("").await?;
-        // A key that cannot delete leaves its locks and the test files of `rakit config check`.
-        if top.files.is_empty() && top.folders.iter().all(|folder| folder == LOCKS || folder == "check") {
+        // A first backup writes its small files first. A key that cannot delete leaves locks, and the test files of
+        // `rakit config check`.
+        let is_left_over =
+            |folder: &String| [LOCKS, "check"].iter().chain(&WITHOUT_BACKUPS).any(|name| folder == name);
+        if top.files.is_empty() && top.folders.iter().all(is_left_over) {
             return Ok(());
         }
         // This writes a `FORMAT`, for a bucket that has lost its own.
-        let opened = BackupDirectory::open_or_create(RocksDisk::new(self.dir()));
-        let directory = opened.map_err(|error| data::refused(&error))?;
+        let opened = BackupDirectory::open_or_create(self.disk.clone());
+        let directory = opened.map_err(|error| refused(&error))?;
         for file in list_manifests(&bucket).await? {
             let key = format!("backups/{}", file.name);
             let size = file.size.min(MANIFEST_BYTES_MAX);
@@ -165,18 +95,18 @@ impl Place {
     }
 
     /// Downloads a backup's objects from the bucket, including damaged ones. Missing objects are skipped.
-    pub(super) async fn fetch_objects(
+    pub(crate) async fn fetch_objects(
         &mut self,
         manifest: &BackupManifest,
         if_archived: Archived,
         mut lock: Option<&mut Lock<'_>>,
     ) -> Result<(), Failure> {
-        let Some(bucket) = self.bucket()? else { return Ok(()) };
+        let Some(bucket) = self.bucket.clone() else { return Ok(()) };
         for object in &manifest.objects {
             if let Some(lock) = &mut lock {
                 lock.renew().await?;
             }
-            let key = object_key(object);
+            let key = object_path(&object.sha256);
             if self.intact.contains(&object.sha256) {
                 continue;
             }
@@ -194,8 +124,8 @@ impl Place {
     }
 
     /// Copies a complete backup to the bucket.
-    pub(super) async fn store(&self, manifest: &BackupManifest) -> Result<(), Failure> {
-        let Some(bucket) = &self.bucket()? else { return Ok(()) };
+    pub(crate) async fn store(&self, manifest: &BackupManifest) -> Result<(), Failure> {
+        let Some(bucket) = &self.bucket else { return Ok(()) };
         let [checksum, listing] = manifest_keys(&manifest.id);
         Lock::hold(bucket, async |lock| {
             // Fail if another backup has appeared in the bucket since the manifests were fetched. That backup may
@@ -208,7 +138,7 @@ impl Place {
                 upload_file(bucket, FORMAT, self.dir()).await?;
             }
             for object in &manifest.objects {
-                let key = object_key(object);
+                let key = object_path(&object.sha256);
                 lock.renew().await?;
                 // Check the bucket again: `prune` may have removed the object before the lock was taken.
                 if !self.intact.contains(&object.sha256) || bucket.size(&key).await?.is_none() {
@@ -234,7 +164,7 @@ impl Place {
 
 /// Removes the backups `ids` from a bucket, then the objects that are not `needed`. Returns the freed bytes. If
 /// `needed` is `None`, removes no objects and returns `None`.
-pub(super) async fn remove(
+pub(crate) async fn remove(
     bucket: &Bucket,
     lock: &mut Lock<'_>,
     ids: &[String],
@@ -265,7 +195,7 @@ async fn remove_object(bucket: &Bucket, lock: &mut Lock<'_>, key: &str) -> Resul
     Err(deletion_refused(&format!("{}/{key}", bucket.url())))
 }
 
-pub(super) fn deletion_refused(path: &str) -> Failure {
+pub(crate) fn deletion_refused(path: &str) -> Failure {
     Failure::precondition(text!(
         "{path}: penyimpanan menolak penghapusan; jalankan `prune` dengan kunci yang boleh menghapus",
         "{path}: the store refuses to delete it; run `prune` with a key that may delete"
