@@ -37,6 +37,8 @@ pub struct PackedWrite {
     pub station: StationCode,
     /// The revision that this write replaces; 0 for a first form.
     pub revision: u32,
+    /// The start of that revision's digest. After a restore, its number can belong to another form.
+    pub base_digest: Option<[u8; 3]>,
     /// The form, without photos. Its votes are sorted by option identifier, compared bytewise.
     pub submission: Submission,
 }
@@ -164,6 +166,7 @@ impl PackedWrite {
         write_form(&mut writer, form);
         writer.golomb(reason.as_ref().map_or(0, |reason| units::to_u64(reason.len()) + 1), 0);
         writer.bytes(reason.as_deref().unwrap_or_default().as_bytes());
+        self.base_digest.iter().for_each(|start| writer.bytes(start));
         Some(writer.into_text())
     }
 
@@ -177,7 +180,17 @@ impl PackedWrite {
             (0..length).map(|_| bits::character_of(reader.number(6)?)).collect::<Option<_>>()?;
         let (contest, revision) = (ContestId::parse(&name)?, reader.golomb(0)?.try_into().ok()?);
         let submission = read_submission(reader)?;
-        reader.is_finished().then_some(Self { account, expires, key, contest, station, revision, submission })
+        let base_digest = if reader.is_finished() { None } else { Some(reader.bytes(3)?.try_into().ok()?) };
+        reader.is_finished().then_some(Self {
+            account,
+            expires,
+            key,
+            contest,
+            station,
+            revision,
+            base_digest,
+            submission,
+        })
     }
 
     /// Encodes the write as SMS messages, given the contest's option identifiers. `None` if it needs more than four

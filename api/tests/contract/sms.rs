@@ -67,6 +67,17 @@ impl Network {
         key: &str,
         body: &Value,
     ) -> Vec<String> {
+        self.packed_over(token, station, (revision, None), key, body).await
+    }
+
+    async fn packed_over(
+        &self,
+        token: &str,
+        station: &str,
+        (revision, base_digest): (u32, Option<[u8; 3]>),
+        key: &str,
+        body: &Value,
+    ) -> Vec<String> {
         let own = self.world.by(token, "GET", "/api/v1/me/sms", &[], None).await.body;
         let write = PackedWrite {
             account: AccountId(own["key"]["account"].as_u64().unwrap()),
@@ -75,6 +86,7 @@ impl Network {
             contest: sample::ppwp(),
             station: sample::station(station),
             revision,
+            base_digest,
             submission: TallyBody::parse(body, Some(&sample::contest())).unwrap(),
         };
         let secret = parse_hex(own["key"]["secret"].as_str().unwrap()).unwrap();
@@ -128,6 +140,29 @@ async fn sms_is_rejected_for_unauthorised_station_or_revoked_credentials() {
     );
     assert_eq!(world.by(&network.admin, "GET", "/api/v1/me/sms", &[], None).await.body["key"], Value::Null);
     refused(&world.put(&network.gateway, STATION, 0, &body).await, 403, "forbidden");
+}
+
+#[tokio::test]
+async fn correction_does_not_replace_another_form_with_its_revision() {
+    let network = Network::new().await;
+    let token = network.world.token("petugas").await;
+    let first = network.send(&network.packed(&token, STATION, 0, &uuid(), &tally(&form())).await).await.body;
+    let digest: [u8; 32] = parse_hex(first["receipt"]["digest"].as_str().unwrap()).unwrap();
+    let mut body = tally(&form());
+    body["reason"] = "Salah ketik".into();
+    for (start, is_stored) in
+        [([!digest[0], digest[1], digest[2]], false), ([digest[0], digest[1], digest[2]], true)]
+    {
+        let answer = network
+            .send(&network.packed_over(&token, STATION, (1, Some(start)), &uuid(), &body).await)
+            .await
+            .body;
+        assert_eq!(
+            (answer["receipt"]["revision"] == 2, answer["cause"] == "exists"),
+            (is_stored, !is_stored),
+            "{answer}"
+        );
+    }
 }
 
 #[tokio::test]

@@ -57,6 +57,7 @@ fn write() -> PackedWrite {
         contest: ppwp(),
         station: station("3175091001087"),
         revision: 0,
+        base_digest: None,
         submission: Submission {
             form: form(boxes, &[202, 38, 7]),
             observed_at: Some(LogTime(1_707_899_400_000)),
@@ -93,7 +94,10 @@ fn longest_presidential_form_fits_one_message() {
     write.submission.count_kind = CountKind::Rehearsal;
     let messages = write.messages(&secret(), &OPTIONS).unwrap();
     assert_eq!(messages.iter().map(String::len).collect::<Vec<_>>(), [159]);
-    assert_eq!(read(&messages, &OPTIONS), Some(write));
+    assert_eq!(read(&messages, &OPTIONS), Some(write.clone()));
+    write.base_digest = Some([0xff; 3]);
+    write.submission.form = form([65_535; 25], &[65_535; 3]);
+    assert_eq!(write.messages(&secret(), &OPTIONS).unwrap().len(), 1);
 }
 
 #[test]
@@ -146,7 +150,7 @@ proptest! {
         form.ballots.take_if(|_| known[2]);
         form.valid.take_if(|_| known[3]);
         let submission = Submission { form, reason, ..Submission::default() };
-        let write = PackedWrite { account: AccountId(account), revision, submission, ..write() };
+        let write = PackedWrite { account: AccountId(account), revision, base_digest: (revision % 2 == 1).then_some([0, 0, 0]), submission, ..write() };
         let messages = write.messages(&secret(), &options).unwrap();
         prop_assert!(messages.iter().all(|message| is_one_message(message)));
         prop_assert_eq!(read(&messages, &options), Some(write));

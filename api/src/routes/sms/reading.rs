@@ -50,6 +50,8 @@ pub(super) struct SmsWrite {
     pub(super) station: StationCode,
     /// The revision that this write replaces; 0 for a first form.
     pub(super) revision: u32,
+    /// The start of that revision's digest, if the message has it.
+    pub(super) base_digest: Option<[u8; 3]>,
     pub(super) submission: Submission,
     /// The idempotency key and fingerprint. A hand-typed message has none: its duplicates are stopped by the revision
     /// check, and its refusals are not stored.
@@ -180,8 +182,8 @@ impl Reader<'_> {
         let write = secret.and_then(|secret| sealed.open(&secret, &options)).ok_or(Rejection::Key)?;
         self.count_right(&account)?;
         let request = Some(identity(&write, &contest)?);
-        let PackedWrite { station, revision, submission, .. } = write;
-        Ok(SmsWrite { account, contest, station, revision, submission, request })
+        let PackedWrite { station, revision, base_digest, submission, .. } = write;
+        Ok(SmsWrite { account, contest, station, revision, base_digest, submission, request })
     }
 
     /// Finds the contest that a hand-typed message refers to. If there are two voting rounds, picks the latest round
@@ -246,6 +248,7 @@ impl Reader<'_> {
             contest,
             station: station.code,
             revision: message.revision,
+            base_digest: None,
             submission,
             request: None,
         })

@@ -75,6 +75,17 @@ impl SmsWrite {
         }
         let current = view.tally(&contest, self.station)?;
         let revision = current.as_ref().map_or(0, |tally| tally.revision);
+        if let Some((start, tally)) =
+            self.base_digest.zip(current.as_ref()).filter(|_| revision == self.revision)
+        {
+            // A corrected ballot changes the digest of a stored form, and the phone may know either.
+            let stored = view.events(&contest, self.station)?.into_iter().rfind(|event| event.form.is_some());
+            let mut digests =
+                stored.map(|event| event.digest).into_iter().chain([form_digest(&tally.form, &self.contest)]);
+            if !digests.any(|digest| digest.0.starts_with(&start)) {
+                return Err(rejected(Rejection::Stale));
+            }
+        }
         if revision > self.revision {
             let events = view.events(&contest, self.station)?;
             let digest = form_digest(&self.submission.form, &self.contest);

@@ -101,6 +101,7 @@ function fieldsOf(item, body, key) {
     optional(confirm.length === 0 ? null : RULES.map((rule) => (confirm.includes(rule) ? "1" : "0")).join("")),
     formBits(form),
     reason === null ? golomb(0, 0) : golomb(reason.length + 1, 0) + bitsOfBytes(reason),
+    item.base_revision && item.base_digest ? bitsOfBytes(bytesOfHex(item.base_digest.slice(0, 6))) : "",
   ].join(""));
 }
 
