@@ -230,6 +230,24 @@ async fn runbooks_work_for_a_first_election_its_re_vote_and_the_next_election() 
 
 #[tokio::test]
 #[ignore = "needs root and systemd"]
+async fn runbooks_work_for_a_destroyed_election_on_three_machines() {
+    first_election(
+        "three .named deploy .office setup .rehearsal .week .opened .count !destroyed restore !back",
+    )
+    .await;
+}
+
+#[tokio::test]
+#[ignore = "needs root and systemd"]
+async fn runbooks_work_for_a_destroyed_election_on_one_machine() {
+    first_election(
+        "!alone one deploy .office setup .rehearsal .week .opened .count !destroyed !restored-alone !back",
+    )
+    .await;
+}
+
+#[tokio::test]
+#[ignore = "needs root and systemd"]
 async fn runbooks_work_for_machines_that_are_killed_frozen_cut_off_and_silent() {
     first_election("three .named deploy !installed setup !faults !floating").await;
 }

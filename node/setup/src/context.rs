@@ -16,6 +16,7 @@ use crate::failure::Failure;
 use crate::messages::print_error;
 use crate::settings::{self, Settings};
 use crate::text;
+use api_contract::credentials::operator::{OperatorAccount, OperatorRole};
 use serde::{Deserialize, Serialize};
 
 /// Name of the file that `rakit init` writes.
@@ -150,7 +151,8 @@ impl Context {
             return Ok(());
         }
         self.key = Some(folder.join(OPERATOR_KEY));
-        Authority::renew_operator(&directory.join("ca"), &directory.join(folder))
+        let account = OperatorAccount { name: "operator".to_owned(), role: OperatorRole::Admin };
+        Authority::renew_operator(&directory.join("ca"), &account, &directory.join(folder))
     }
 
     fn of_this_machine() -> Option<(Result<Self, Failure>, PathBuf)> {

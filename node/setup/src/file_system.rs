@@ -35,7 +35,10 @@ pub fn check(directory: &Path) -> Result<(), Failure> {
 
 /// Identifies the device that holds `path`, until the machine boots again. Containers of one machine agree on it.
 pub fn device(path: &Path) -> Option<String> {
-    let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
+    // The node's unit hides the file, and passes the id without hyphens.
+    let boot =
+        fs::read_to_string("/proc/sys/kernel/random/boot_id").or_else(|_| std::env::var("BOOT_ID")).ok()?;
+    let boot = boot.trim().replace('-', "");
     let digest = Sha256::digest(format!("{boot}{}", path.metadata().ok()?.dev()));
     Some(tally::ids::hex(&digest[..8]))
 }

@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use api_contract::credentials::operator::{OperatorAccount, OperatorRole};
+use api_contract::credentials::operator::OperatorAccount;
 use rcgen::{ExtendedKeyUsagePurpose, SanType};
 
 use super::{AUTHORITY_CERTIFICATE, Authority, leaf, refuse_existing, save, set_validity};
@@ -22,9 +22,13 @@ const KEPT_DAYS: u16 = 820;
 const RENEWAL_S: i64 = 365 * 24 * 60 * 60;
 
 impl Authority {
-    /// Issues the certificate of an operator with every right into `directory`, unless the one there is valid for
+    /// Issues the certificate of an operator into `directory`, unless the one there is valid for
     /// another year. `ca_directory` has the authority.
-    pub fn renew_operator(ca_directory: &Path, directory: &Path) -> Result<(), Failure> {
+    pub fn renew_operator(
+        ca_directory: &Path,
+        account: &OperatorAccount,
+        directory: &Path,
+    ) -> Result<(), Failure> {
         let (certificate, key) = (directory.join(OPERATOR_CERTIFICATE), directory.join(OPERATOR_KEY));
         let ca = ca_directory.join(AUTHORITY_CERTIFICATE);
         if tls::is_valid_client(&ca, &certificate, &key, now_s() + RENEWAL_S) {
@@ -34,8 +38,7 @@ impl Authority {
         if key.exists() {
             durable::remove(&key).map_err(|error| write_error(&key, &error))?;
         }
-        let account = OperatorAccount { name: "operator".to_owned(), role: OperatorRole::Admin };
-        authority.issue_operator(&account, KEPT_DAYS, directory)
+        authority.issue_operator(account, KEPT_DAYS, directory)
     }
 
     /// Issues an operator's certificate and key into a directory. Refuses to replace a key.

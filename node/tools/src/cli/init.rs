@@ -81,7 +81,7 @@ pub struct Arguments {
     admin_password_file: Option<PathBuf>,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(super) struct AcmeArguments {
     /// ACME directory of the authority for the public name; by using it, you agree to its terms
     /// | Direktori ACME otoritas untuk nama publik; dengan memakainya, Anda menyetujui ketentuannya

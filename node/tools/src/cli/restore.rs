@@ -20,6 +20,7 @@ use tally::epoch::{EpochCause, EpochRecord, Omissions};
 use tally::ids::{AccountId, NodeId, hex};
 
 use super::backup::PointArguments;
+use super::deploy;
 use super::init::next_steps;
 use crate::data;
 use node_backup::{CheckedState, Place, photo_files};
@@ -41,10 +42,14 @@ pub struct Arguments {
     /// | Nama klaster baru; tanpa ini nama klaster lama
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
-    /// Number of nodes
-    /// | Banyaknya simpul
-    #[arg(long, value_name = "N", default_value_t = 3)]
-    nodes: usize,
+    /// Number of nodes; default: 3
+    /// | Banyaknya simpul; bawaan: 3
+    #[arg(long, value_name = "N")]
+    nodes: Option<usize>,
+    /// Then install one node on each --host from this Debian package, as rakit-deploy does
+    /// | Lalu memasang satu simpul di setiap --host dari paket Debian ini, seperti rakit-deploy
+    #[arg(long, value_name = "PACKAGE", requires = "host", conflicts_with_all = ["nodes", "base_port"])]
+    deploy: Option<PathBuf>,
     /// Address of a node, repeated in node order; a single address puts all nodes on that machine; default: a drill on loopback
     /// | Alamat simpul, berulang sesuai urutan; satu alamat berarti semua di mesin itu; bawaan: latihan di loopback
     #[arg(long, value_name = "NAME|IP")]
@@ -80,12 +85,17 @@ pub struct Arguments {
 }
 
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    Place::with(&arguments.dir, async |place| restore(place, arguments, output).await)
+    let deployment =
+        arguments.deploy.as_ref().map(|package| deploy::Arguments::of(&arguments.cluster_dir, package));
+    deployment.as_ref().map(deploy::Arguments::check).transpose()?;
+    Place::with(&arguments.dir, async |place| restore(place, arguments, output).await)?;
+    deployment.map_or(Ok(()), |deployment| deploy::run(&deployment, output))
 }
 
 async fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     store::check_empty(&arguments.cluster_dir).map_err(|error| data::refused(&error))?;
-    let site_names = sites::for_each_node(&arguments.site, arguments.nodes)?;
+    let nodes = arguments.nodes.unwrap_or(if arguments.deploy.is_some() { arguments.host.len() } else { 3 });
+    let site_names = sites::for_each_node(&arguments.site, nodes)?;
     let named_settings = arguments.settings.as_deref().map(old_settings).transpose()?;
     let checked = CheckedState::find(place, &arguments.point.choice()).await?;
     warn_of_losses(&checked);
@@ -93,13 +103,19 @@ async fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> R
         Some(settings) => (Some(settings), None),
         None => stored_settings(place, &checked, arguments.host.is_empty()).await.unzip(),
     };
+    if arguments.deploy.is_some() && model.as_ref().is_none_or(|model| model.tls.common_url.is_none()) {
+        return Err(Failure::usage(text!(
+            "--deploy perlu pengaturan dengan nama publik, yang tidak ada di sini; sebutkan rakit.toml simpul lama dengan --settings",
+            "--deploy needs settings with a public name, and there are none; name an old node's rakit.toml with --settings"
+        )));
+    }
     let disabled = if arguments.revive_accounts { Vec::new() } else { disabled_later(place, &checked).await };
     let manifest = checked.manifest().clone();
     let name = arguments.name.clone().unwrap_or_else(|| manifest.name.clone());
     let blueprint = Blueprint {
         directory: arguments.cluster_dir.clone(),
         name: name.clone(),
-        nodes: arguments.nodes,
+        nodes,
         hosts: if arguments.host.is_empty() { vec!["127.0.0.1".to_owned()] } else { arguments.host.clone() },
         base_port: arguments.base_port,
         model,
@@ -132,7 +148,8 @@ async fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> R
         })?;
     let attachments_lost = count_lost_attachments(first_data)?;
     let made: Vec<_> = planned.iter().map(PlannedNode::made).collect();
-    let admin = ContextAccount { username: Some(arguments.admin.clone()), ..ContextAccount::default() };
+    let password_file = arguments.deploy.as_ref().map(|_| PathBuf::from("admin.password"));
+    let admin = ContextAccount { username: Some(arguments.admin.clone()), password: None, password_file };
     let (context, tunnels) = blueprint.context(&made, admin)?;
     let context = context.save(&arguments.cluster_dir)?;
     let cluster = planned.first().map(|node| hex(&node.name.cluster)).unwrap_or_default();
@@ -151,12 +168,29 @@ async fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> R
         + &disabled_line(disabled.len())
         + &sessions_line(arguments.end_sessions)
         + &settings_line(blueprint.model.as_ref(), copy.is_some());
+    if let Some(package) = &arguments.deploy {
+        output.note(&(summary + &deploy_lines(&arguments.cluster_dir, package, &context)));
+        return Ok(());
+    }
     let next_steps = text!(
         "klaster baru {cluster}, epoch {epoch}; sekarang jalankan:",
         "new cluster {cluster}, epoch {epoch}; now run:"
     ) + &next_steps(&blueprint, &made, &context, false, &tunnels);
     output.answer(&value, || summary + &next_steps);
     Ok(())
+}
+
+fn deploy_lines(directory: &Path, package: &Path, context: &Path) -> String {
+    let (directory, package, shown) = (directory.display(), package.display(), context.display());
+    let lines = text!(
+        "data sudah dipulihkan; bila pemasangan terhenti, teruskan dengan `rakit-deploy {directory} {package}`",
+        "the data is restored; if the installation stops, go on with `rakit-deploy {directory} {package}`"
+    );
+    if node_setup::context::make_default(context) {
+        return lines;
+    }
+    lines
+        + &text!("\nperintah lain perlu RAKIT_CLUSTER={shown}", "\nother commands need RAKIT_CLUSTER={shown}")
 }
 
 fn warn_of_losses(checked: &CheckedState) {

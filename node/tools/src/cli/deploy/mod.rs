@@ -2,6 +2,7 @@
 //!
 //! Invariant: it never replaces data or installs an older release. Running it again finishes an interrupted run.
 
+mod backups;
 mod caddy;
 mod clock;
 mod joining;
@@ -52,8 +53,8 @@ const TURN_MAX: Duration = Duration::from_mins(10);
 
 #[derive(Debug, Args)]
 pub(super) struct Arguments {
-    /// The directory that `rakit init --domain` or `rakit restore --settings` made
-    /// | Direktori hasil `rakit init --domain` atau `rakit restore --settings`
+    /// The directory that `rakit init --domain` or `rakit restore` made
+    /// | Direktori hasil `rakit init --domain` atau `rakit restore`
     #[arg(value_name = "DIR")]
     directory: PathBuf,
     /// Rakit's Debian package; a newer release is rolled out node by node
@@ -80,12 +81,32 @@ fn parse_host(text: &str) -> Result<String, String> {
     Err(text!("harus nama host atau alamat IPv4", "must be a host name or an IPv4 address"))
 }
 
+impl Arguments {
+    pub(super) fn of(directory: &Path, package: &Path) -> Self {
+        let (directory, package) = (directory.to_owned(), package.to_owned());
+        Self {
+            directory,
+            package,
+            new_hosts: Vec::new(),
+            replace_caddy: false,
+            acme: AcmeArguments::default(),
+        }
+    }
+
+    /// Refuses a run that could not begin.
+    pub(super) fn check(&self) -> Result<(), Failure> {
+        Package::read(&self.package)?;
+        if !rustix::process::geteuid().is_root() {
+            return Err(Failure::usage(text!("jalankan sebagai root", "run it as root")));
+        }
+        Ok(())
+    }
+}
+
 /// Exits 3 if the cluster is not healthy at the end.
 pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
+    arguments.check()?;
     let package = Package::read(&arguments.package)?;
-    if !rustix::process::geteuid().is_root() {
-        return Err(Failure::usage(text!("jalankan sebagai root", "run it as root")));
-    }
     let file = arguments.directory.join(CONTEXT_FILE);
     let mut context = Context::read_as_written(&file)?;
     let _lock = lock(&arguments.directory)?;
@@ -368,10 +389,8 @@ impl Deployment<'_> {
                 .note(&text!("{host}: menunggu pemindai virus", "{host}: waiting for the virus scanner"));
             scanner::start(&Machine::new(host), &block_on(poller.pick(Some(member.id)))?)?;
         }
-        if let Some(first) = machines_of(&members).first() {
-            first.run(&["systemctl", "enable", "--now", "rakit-backup.timer"])?;
-        }
-        Ok(())
+        self.output.note(&text!("menunggu cadangan", "waiting for the backups"));
+        backups::start(&members, &self.arguments.directory, &self.operator)
     }
 
     fn report(&self) -> Result<(), Failure> {
