@@ -129,11 +129,14 @@ pub(super) async fn status(State(state): State<HandlerState>, params: Params) ->
     let master_data = ledger.master_data;
     // Do not reveal node addresses to the public.
     let for_officers = state.listener == super::Listener::Officer;
-    let epochs = view.epochs()?.into_iter().filter(|(_, record)| record.cluster != ledger.cluster);
+    let epochs = view.epochs()?;
+    let history = epochs.iter().max_by_key(|(epoch, _)| *epoch).map(|(_, record)| record.name());
+    let epochs = epochs.into_iter().filter(|(_, record)| record.cluster != ledger.cluster);
     let mut earlier_clusters: Vec<String> =
         epochs.map(|(_, record)| tally::ids::hex(&record.cluster)).collect();
     earlier_clusters.dedup();
     let status = Status {
+        history,
         earlier_clusters,
         resent: resends::counts(view.as_ref(), &ledger)?,
         master_data_index: Some(master_data.index).filter(|index| *index > 0),

@@ -23,6 +23,7 @@ fn state() -> State {
     State {
         cluster: "00".repeat(16),
         epoch: 1,
+        history: None,
         index: 1,
         at: None,
         whole: true,

@@ -34,6 +34,7 @@ pub mod manifest;
 pub mod media;
 pub mod mirror;
 mod organiser;
+mod origin;
 mod regions;
 pub mod round;
 pub mod source;

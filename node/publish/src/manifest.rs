@@ -5,15 +5,13 @@
 //! is rejected.
 
 use std::collections::BTreeMap;
-use std::fmt::Display;
 
-use node_setup::failure::Failure;
-use node_setup::text;
 use serde::{Deserialize, Serialize};
 
 use super::address::SitePath;
 use super::depth::Depth;
 use super::links::Links;
+use super::origin::Origin;
 use super::variants::Packing;
 
 pub const FORMAT: u32 = 1;
@@ -23,6 +21,9 @@ pub const FORMAT: u32 = 1;
 pub struct State {
     pub cluster: String,
     pub epoch: u64,
+    /// `history` of `/status`. Release 0.5.0 has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history: Option<String>,
     /// The log index up to which the version is complete: the lowest `index` in `contests`.
     pub index: u64,
     /// When the newest form was stored, by the leader's clock (RFC 3339); null before the first form.
@@ -43,23 +44,8 @@ impl State {
         if self.link_scope.is_some() { Links::Published } else { Links::All }
     }
 
-    /// Refuses to replace this version, which is stored at `place`, by one of an earlier epoch of its cluster. Either
-    /// the nodes are left over from before a recovery, or the version is from a drill. Only the operator knows which.
-    pub(crate) fn check_epoch(
-        &self,
-        place: impl Display,
-        cluster: &str,
-        epoch: u64,
-        take_over: Option<&str>,
-    ) -> Result<(), Failure> {
-        let shown = self.epoch;
-        if self.cluster != cluster || epoch >= shown || take_over == Some(cluster) {
-            return Ok(());
-        }
-        Err(Failure::unavailable(text!(
-            "{place}: berisi epoch {shown}, sedangkan simpul menjawab dengan epoch {epoch}; bila epoch {shown} hanya latihan, hentikan penerbitnya, lalu ganti situsnya dengan --take-over {cluster}",
-            "{place}: holds epoch {shown}, but the nodes answer with epoch {epoch}; if epoch {shown} was a drill, stop its publisher and replace its site with --take-over {cluster}"
-        )))
+    pub(crate) fn origin(&self) -> Origin<'_> {
+        Origin { cluster: &self.cluster, epoch: self.epoch, history: self.history.as_deref() }
     }
 }
 
@@ -197,6 +183,7 @@ mod tests {
         let state = State {
             cluster: "01".repeat(16),
             epoch: 1,
+            history: None,
             index: 12,
             at: contest.at.clone(),
             whole: true,

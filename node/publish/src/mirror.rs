@@ -71,7 +71,7 @@ impl Mirror {
             self.check_succession(&shown.state, state)?;
         }
         let is_same_state = |Manifest { state: shown, .. }: &Manifest| {
-            (&shown.cluster, shown.epoch, shown.whole) == (&state.cluster, state.epoch, state.whole)
+            shown.origin().is_same(state.origin()) && shown.whole == state.whole
         };
         let is_settled = pending.is_none() && stored.as_ref().is_some_and(is_same_state);
         let [stored_entries, mut touched] =
@@ -110,15 +110,9 @@ impl Mirror {
     }
 
     fn check_succession(&self, shown: &State, next: &State) -> Result<(), Failure> {
-        let (url, ours, theirs) = (self.bucket.url(), &shown.cluster, &next.cluster);
-        if ours != theirs && self.take_over.as_ref() != Some(ours) {
-            return Err(Failure::precondition(text!(
-                "{url}: berisi klaster {ours}, bukan {theirs}; pilih awalan lain, atau bila klaster itu sudah berakhir, ganti situsnya dengan --take-over {ours}",
-                "{url}: holds cluster {ours}, not {theirs}; choose another prefix, or if that cluster has ended, replace its site with --take-over {ours}"
-            )));
-        }
-        shown.check_epoch(url, theirs, next.epoch, self.take_over.as_deref())?;
-        if ours == theirs && next.epoch == shown.epoch && next.index < shown.index {
+        let url = self.bucket.url();
+        shown.origin().check_succession(next.origin(), url, self.take_over.as_deref())?;
+        if shown.origin().is_same(next.origin()) && next.index < shown.index {
             return Err(Failure::unavailable(text!(
                 "{url}: isinya lebih baru daripada jawaban simpul, jadi tidak diubah",
                 "{url}: its content is newer than the answers of the nodes, so it stays"

@@ -11,7 +11,6 @@ use std::time::Duration;
 use api_contract::dto::results::{ResultChild, ResultsPage};
 use api_contract::dto::status::Status;
 use node_setup::failure::Failure;
-use node_setup::text;
 use serde::Serialize;
 use tally::region::RegionCode;
 use tokio::time::Instant;
@@ -27,6 +26,7 @@ use super::links::{Links, Scope};
 use super::log::LogCopy;
 use super::manifest::{ContestState, Entry, State};
 use super::media::Media;
+use super::origin::Origin;
 use super::source::Source;
 use super::variants::Content;
 use super::walk::{InconsistentRegions, Page, Plan, SiteContest, Walk, fetch_pages};
@@ -212,18 +212,12 @@ impl Publication {
     /// Reads the cluster's status and contests from a node that is not behind the published version.
     async fn begin(&mut self) -> Result<RoundInputs, Failure> {
         let status = self.source.status().await?;
-        let is_same_history = |shown: &State| shown.cluster == status.cluster && shown.epoch == status.epoch;
+        let origin =
+            Origin { cluster: &status.cluster, epoch: status.epoch, history: status.history.as_deref() };
+        let is_same_history = |shown: &State| shown.origin().is_same(origin);
         if let Some(base) = self.base.as_mut().filter(|base| !is_same_history(&base.manifest.state)) {
-            let (root, ours, theirs) =
-                (self.directory.root().display(), &base.manifest.state.cluster, &status.cluster);
-            let may_replace = status.earlier_clusters.contains(ours) || self.take_over.as_ref() == Some(ours);
-            if ours != theirs && !may_replace {
-                return Err(Failure::precondition(text!(
-                    "{root}: berisi klaster {ours}, bukan {theirs}; pilih direktori lain, atau ganti situsnya dengan --take-over {ours}",
-                    "{root}: holds cluster {ours}, not {theirs}; choose another directory, or replace its site with --take-over {ours}"
-                )));
-            }
-            base.manifest.state.check_epoch(root, theirs, status.epoch, self.take_over.as_deref())?;
+            let root = self.directory.root().display();
+            base.manifest.state.origin().check_succession(origin, root, self.take_over.as_deref())?;
             // Any old file may show forms that a restore or recovery lost, so none may serve as a fallback. Only
             // attachments are reused: they are named by their content, and published only if a form names them.
             base.manifest.entries.retain(|path, _| path.is_attachment());
@@ -341,6 +335,7 @@ impl Publication {
         State {
             cluster: begin.status.cluster.clone(),
             epoch: begin.status.epoch,
+            history: begin.status.history.clone(),
             index: index.unwrap_or(begin.contests.metadata.index),
             at: newest.1,
             whole: contests.iter().all(|contest| contest.whole),

@@ -3,9 +3,12 @@
 //! Invariant: no command creates or changes an epoch's record. It is one of the initial rows of a new epoch, so
 //! every node of that epoch has it. The state hash covers it like any other row.
 
+use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::ids::{LogTime, NodeId};
+use sha2::{Digest as _, Sha256};
+
+use crate::ids::{LogTime, NodeId, hex};
 
 /// From this feature level on, resent writes are counted.
 pub const RESEND_LEVEL: u32 = 10;
@@ -64,6 +67,15 @@ pub struct EpochRecord {
     /// The missing Raft voters that the recovery gave up on. Empty if the cluster was restored from a backup.
     pub given_up: Vec<NodeId>,
     pub omitted: Omissions,
+}
+
+impl EpochRecord {
+    /// Twelve hexadecimal digits that tell this restore or recovery from any other of the same data.
+    pub fn name(&self) -> String {
+        let numbers = [self.at.0, self.epoch, self.node.0, self.index, self.term].map(u64::to_be_bytes);
+        let hash = Sha256::new().chain_update(self.cluster).chain_update(self.hash.to_be_bytes());
+        hex(&hash.chain_update(numbers.as_flattened()).finalize()[..6])
+    }
 }
 
 /// The log entries that the operator left out of a recovery.

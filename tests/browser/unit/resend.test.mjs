@@ -215,6 +215,19 @@ scenario("a form that a node of release 0.4.0 accepted returns after the next re
   assert.deepEqual(cluster.resent, [1]);
 });
 
+scenario("a form of one recovery returns in another recovery of the same data", async () => {
+  const recover = async (history) => {
+    cluster.restore(empty, empty.status.cluster);
+    cluster.state.status.history = history;
+    await askRehearsal("kpps");
+  };
+  await recover("first");
+  await sent(1);
+  await recover("second");
+  await opened();
+  assert.deepEqual(cluster.resent, [1]);
+});
+
 scenario("a waiting correction follows the lost form that it corrects", async () => {
   await sent(1);
   await typed(2);

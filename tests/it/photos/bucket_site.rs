@@ -118,13 +118,15 @@ async fn live_cluster_takes_its_site_back_from_a_recovered_copy() {
         run(publish.arg(world.cluster.folder().join(dir)).args(flags).envs(store.settings())).await
     };
     upload(live, "live", &[]).await.expect_code(0);
-    upload(copy, "drill", &[]).await.expect_code(0);
+    upload(copy, "drill", &[]).await.expect_code(5);
     let id = plan["cluster"].as_str().unwrap();
+    upload(copy, "drill", &["--take-over", id]).await.expect_code(0);
     // The prefix has the later epoch in the first case, and the directory in the second.
     for dir in ["live", "drill"] {
         let refused = upload(live, dir, &[]).await.expect_code(4);
-        assert!(refused.stderr.contains(&format!("--take-over {id}")), "{refused:?}");
-        upload(live, dir, &["--take-over", id]).await.expect_code(0);
+        let (_, history) = refused.stderr.trim().rsplit_once("--take-over ").unwrap();
+        assert_ne!(history, id);
+        upload(live, dir, &["--take-over", history]).await.expect_code(0);
         upload(live, dir, &[]).await.expect_code(0);
     }
 }

@@ -11,7 +11,7 @@ use tests::wait;
 use super::{publish, report, shown, whole};
 
 #[tokio::test]
-async fn restored_cluster_continues_the_directory_and_others_need_the_flag() {
+async fn restored_cluster_replaces_the_site_only_with_the_flag() {
     let old = Cluster::single_with_register().await;
     let [dir, backups, target] = ["site", "backups", "new"].map(|name| old.folder().join(name));
     let flags = ["--depth", "station", "--downloads", "nation"];
@@ -36,7 +36,10 @@ async fn restored_cluster_continues_the_directory_and_others_need_the_flag() {
     for path in ["/log/checkpoint", "/log/totals"] {
         wait::signed_note(old.http(), &format!("{new}{path}"), 1, None).await;
     }
-    rakit([&["publish", "--dir", text(&dir), "--public", new], &flags[..]].concat()).await.expect_code(0);
+    let again = [&["publish", "--dir", text(&dir), "--public", new], &flags[..]].concat();
+    rakit(again.clone()).await.expect_code(5);
+    assert_eq!(forms(), [true, true]);
+    rakit([&again[..], &["--take-over", before["cluster"].as_str().unwrap()]].concat()).await.expect_code(0);
     let after = whole(&dir);
     assert!(after["cluster"] != before["cluster"] && origin() != old_origin);
     assert_eq!(forms(), [true, false]);

@@ -13,6 +13,9 @@ pub struct Status {
     pub cluster: String,
     /// The cluster's epoch. It rises with each restore or recovery.
     pub epoch: u64,
+    /// Names the restore or recovery that began this epoch. Two recoveries of the same data differ only in it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history: Option<String>,
     /// Identifiers of the clusters whose backups this cluster continues, oldest first. Present only after a restore.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier_clusters: Vec<String>,
@@ -101,6 +104,7 @@ impl From<Cluster> for Status {
         Self {
             cluster: status.cluster,
             epoch: status.epoch,
+            history: None,
             earlier_clusters: Vec::new(),
             resent: None,
             level: status.level,

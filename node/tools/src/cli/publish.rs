@@ -36,9 +36,9 @@ pub struct Arguments {
     /// | Unggah juga setiap versi ke alamat S3 ini
     #[arg(long, value_name = "URL")]
     upload: Option<String>,
-    /// Replace the site of this other cluster, or of a later epoch; a cluster that was restored from it needs this only for --upload
-    /// | Ganti situs milik klaster lain ini, atau milik epoch yang lebih baru; klaster yang dipulihkan darinya hanya memerlukannya untuk --upload
-    #[arg(long, value_name = "CLUSTER")]
+    /// Replace the site of this other cluster or history, as after a restore or a recovery
+    /// | Ganti situs milik klaster atau riwayat lain ini, misalnya sesudah pemulihan
+    #[arg(long, value_name = "NAME")]
     take_over: Option<String>,
     #[command(flatten)]
     target: Target,

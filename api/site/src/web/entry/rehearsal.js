@@ -31,9 +31,9 @@ export async function rehearsal() {
   return known.passed ? { ...known, since: undefined, ended: true } : known;
 }
 
-/** Names the history that a status belongs to: the epoch, then each identifier that the cluster has had, oldest first. */
-export function originOf({ epoch, earlier_clusters = [], cluster }) {
-  return [epoch, ...earlier_clusters, cluster].join(" ");
+/** Names the history that a status belongs to: the epoch and its recovery, then each identifier that the cluster has had. */
+export function originOf({ epoch, history, earlier_clusters = [], cluster }) {
+  return [history ? `${epoch}/${history}` : epoch, ...earlier_clusters, cluster].join(" ");
 }
 
 /** The origin of the last status. */

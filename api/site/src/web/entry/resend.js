@@ -63,7 +63,9 @@ function barred(record, status) {
   // Two restores of one backup share an earlier identifier, and have the same epoch.
   if (![...(status.earlier_clusters ?? []), status.cluster].some((id) => clusters.includes(id))) return "foreign";
   if (!record.copy) return "unproven";
-  if (status.epoch <= Number(epoch) && clusters.includes(status.cluster)) return "earlier";
+  // Another recovery of the same data has the same epoch, and is not earlier.
+  const isEarlier = status.epoch < parseInt(epoch, 10) || originOf(status) === record.origin;
+  if (isEarlier && clusters.includes(status.cluster)) return "earlier";
   const ended = Date.parse(record.receipt.at) < Date.parse(status.rehearsal_ended_at);
   return status.rehearsal || ended ? "rehearsal" : null;
 }
