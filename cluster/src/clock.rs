@@ -3,6 +3,7 @@
 //! Invariant: code that needs wall time takes a [`Clock`], so that a simulation can supply its own.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use tally::ids::LogTime;
 use tally::units;
@@ -11,6 +12,11 @@ use tally::units;
 pub trait Clock: Send + Sync + 'static {
     /// Milliseconds since 1970-01-01T00:00:00Z. May jump when the machine's clock is set.
     fn now(&self) -> LogTime;
+
+    /// Whether to wait for a time service before trusting this clock, `running` after the node's start.
+    fn may_be_corrected(&self, _running: Duration) -> bool {
+        false
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default)]

@@ -31,6 +31,7 @@ mod latency;
 mod leadership;
 mod level;
 mod local;
+mod log_clock;
 mod member;
 mod membership;
 mod monitor;

@@ -25,6 +25,8 @@ pub struct MemberStatus {
     pub role: Role,
     /// Whether this node has a connection to the member or a recent acknowledgement from it. Always true for this node.
     pub reachable: bool,
+    /// The members that it does not reach, although this node hears both.
+    pub unreached: Vec<NodeId>,
     /// The member's last known log index. This is the applied index in its last report, or the index that the leader
     /// knows from replication if that is higher.
     pub index: Option<u64>,

@@ -2,7 +2,7 @@
 //! sessions and idempotency keys expire. Each mark is also a hash point: a log index at which all nodes record their
 //! state hash.
 //!
-//! Invariant: only the leader writes marks. Log time catches up in steps of at most a minute. After a write, the next
+//! Invariant: only the leader writes marks. Log time catches up by at most a minute for each mark. After a write, the next
 //! mark follows within about a thousand entries or ten seconds.
 
 use std::sync::Arc;
@@ -10,13 +10,13 @@ use std::time::Duration;
 
 use futures_util::future::select;
 use store::Engine;
-use tally::command::{Command, LOG_TIME_STEP_MS_MAX};
-use tally::query::StateQueries as _;
+use tally::command::{Command, Item, LOG_TIME_STEP_MS_MAX, Principal};
 
+use crate::attachments::BucketChecks;
 use crate::local::LocalNode;
+use crate::log_clock::LogClock;
 use crate::propose::Proposals;
 use crate::runtime::{self, Instant};
-use crate::skew::ClockSkew;
 
 /// The leader writes a `Command::Mark` when the log's newest timestamp is more than this far behind its clock.
 const LAG_MS_MAX: u64 = 10_000;
@@ -25,24 +25,23 @@ const ROUND: Duration = Duration::from_secs(1);
 const POINT_ENTRIES: u64 = 1_000;
 /// The leader writes a `Command::Mark` at this interval, if the log has new entries.
 const POINT_INTERVAL: Duration = Duration::from_secs(10);
-/// Maximum number of `Command::Mark` entries written per `ROUND`. At this rate, the log's timestamps catch up with the
-/// clock in a minute or two after a month of downtime. Logins fail until they do.
-const MARKS_MAX: usize = 1_000;
+/// Maximum number of marks in one proposal. Each advances log time, so one proposal catches up by 17 hours.
+const MARKS_MAX: u64 = 1_024;
 
 /// The task that writes time marks and hash points while this node leads.
 pub(crate) struct Timekeeper<E: Engine> {
     node: Arc<LocalNode<E>>,
     proposals: Arc<Proposals<E>>,
-    skew: Arc<ClockSkew<E>>,
+    clock: Arc<LogClock<E>>,
 }
 
 impl<E: Engine> Timekeeper<E> {
     pub(crate) const fn new(
         node: Arc<LocalNode<E>>,
         proposals: Arc<Proposals<E>>,
-        skew: Arc<ClockSkew<E>>,
+        clock: Arc<LogClock<E>>,
     ) -> Self {
-        Self { node, proposals, skew }
+        Self { node, proposals, clock }
     }
 
     pub(crate) async fn run(&self) {
@@ -57,15 +56,21 @@ impl<E: Engine> Timekeeper<E> {
     }
 
     async fn mark_time(&self) {
-        for _ in 0..MARKS_MAX {
-            let Some(lag_ms) = self.log_time_lag_ms().filter(|lag_ms| *lag_ms > LAG_MS_MAX) else { return };
-            if let Err(error) = self.proposals.system(Command::Mark).await {
+        let mut before_ms = u64::MAX;
+        // Each pass must gain on the clock, so this ends also if the marks are refused.
+        while let Some(lag_ms) = self.clock.lag_ms().filter(|lag_ms| (LAG_MS_MAX..before_ms).contains(lag_ms))
+        {
+            if self.clock.awaits_clock(lag_ms) || !self.node.is_leader() {
+                return;
+            }
+            let count = lag_ms.div_ceil(LOG_TIME_STEP_MS_MAX).min(MARKS_MAX);
+            let marks = (0..count).map(|_| Item { request: None, command: Command::Mark }).collect();
+            let results = self.proposals.propose(Principal::System, marks, &BucketChecks::new()).await;
+            if let Some(error) = results.into_iter().find_map(Result::err) {
                 tracing::debug!(%error, "a time mark could not be written");
                 return;
             }
-            if lag_ms <= LOG_TIME_STEP_MS_MAX {
-                return;
-            }
+            before_ms = lag_ms;
         }
     }
 
@@ -87,7 +92,7 @@ impl<E: Engine> Timekeeper<E> {
     async fn mark_point(&self, marked_at: &mut Instant) {
         let written = self.node.applied_index().saturating_sub(self.last_point());
         let due = written >= POINT_ENTRIES || runtime::since(*marked_at) >= POINT_INTERVAL;
-        if written == 0 || !due || self.log_time_lag_ms().is_none() {
+        if written == 0 || !due || self.clock.lag_ms().is_none() {
             return;
         }
         *marked_at = runtime::now();
@@ -98,12 +103,5 @@ impl<E: Engine> Timekeeper<E> {
 
     fn last_point(&self) -> u64 {
         self.node.machine().hash_points().last().map_or(0, |point| point.index)
-    }
-
-    /// The timestamp that this node would give a new entry, minus the current log time, in milliseconds. `None` before
-    /// the cluster is founded.
-    fn log_time_lag_ms(&self) -> Option<u64> {
-        let ledger = self.node.view().ledger().ok()?;
-        (ledger.epoch != 0).then(|| self.skew.stamp().0.saturating_sub(ledger.log_time.0))
     }
 }

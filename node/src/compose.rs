@@ -20,6 +20,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::{JoinError, JoinHandle};
 
 use crate::attachments::AttachmentStore;
+use crate::clock::MachineClock;
 use crate::duties;
 use crate::gateway::Gateway;
 use crate::listeners::{NodeSockets, serve_peers};
@@ -57,7 +58,7 @@ type ListenerTask = (&'static str, JoinHandle<io::Result<()>>);
 pub fn start(
     settings: &Settings,
     tls: &Arc<LiveTls>,
-    log_control: LogControl,
+    (log_control, clock): (LogControl, MachineClock),
     (log, machine): Pair<RocksEngine>,
     bound: NodeSockets,
     runtimes: &Runtimes,
@@ -72,6 +73,7 @@ pub fn start(
     let mut configuration = cluster::Settings::new(name.node, identity.cluster, identity.incarnation);
     configuration.epoch = identity.epoch;
     configuration.edge = name.edge;
+    configuration.clock = Arc::new(clock);
     configuration.name.clone_from(&settings.node.name);
     configuration.run = getrandom::u64().ok();
     configuration.timers = Timers::profile(&settings.timers.profile).unwrap_or_default();

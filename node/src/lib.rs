@@ -4,6 +4,7 @@
 
 mod acme;
 pub mod attachments;
+pub mod clock;
 pub mod compose;
 mod data;
 pub mod descriptors;

@@ -13,6 +13,7 @@ use node_setup::tls::live::LiveTls;
 use node_setup::{context, file_system, joining, preflight, shutdown, text, tls};
 use node_tools::cli::serve::Arguments;
 
+use crate::clock::MachineClock;
 use crate::compose::{self, RunningNode};
 use crate::inherited::InheritedSockets;
 use crate::listeners::NodeSockets;
@@ -110,7 +111,8 @@ fn start(
             runtimes.main().block_on(data::check_members(&settings.node.data, dialer))?;
             data::open(&settings.node.data, name)
         })?;
-        Ok::<_, Halt>(compose::start(settings, &tls, log, data, bound, runtimes)?)
+        let clock = MachineClock { wait_max: waiter.limit };
+        Ok::<_, Halt>(compose::start(settings, &tls, (log, clock), data, bound, runtimes)?)
     })?;
     joining::forget(settings);
     tracing::info!(

@@ -37,7 +37,7 @@ impl From<Failure> for Halt {
 #[derive(Debug)]
 pub struct Waiter<'r> {
     runtime: &'r Runtime,
-    limit: Option<Duration>,
+    pub limit: Option<Duration>,
     /// The signal handlers, which are installed when startup first has to wait. Until then, a signal ends the process
     /// at once.
     signals: Option<Signals>,

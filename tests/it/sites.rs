@@ -134,6 +134,15 @@ async fn changes_that_end_the_survival_of_a_site_are_announced_first() {
         let refused = cluster.rakit(&words.split(' ').collect::<Vec<_>>()).await.expect_code(5);
         assert!(refused.stderr.contains(finding), "{words}: {refused:?}");
     }
+    let members = format!("{}/api/v1/cluster/members", cluster.nodes()[1].ops);
+    for request in [
+        cluster.http().post(format!("{members}/3/replace")).json(&json!({"by": 4})),
+        cluster.http().delete(format!("{members}/3?force=rakit")),
+        cluster.http().put(format!("{members}/3/site")).json(&json!({"site": "a"})),
+    ] {
+        let refused = tests::client::send(request).await.unwrap().expect_status(409);
+        assert!(refused.json()["detail"].as_str().unwrap().contains("accept_site_risk"));
+    }
     cluster.rakit(&["node", "promote", "4", "--accept-site-risk"]).await.expect_code(0);
     let repaired = cluster.rakit(&["node", "remove", "2"]).await.expect_code(0);
     assert!(!repaired.stderr.contains("site"), "{repaired:?}");

@@ -1,10 +1,12 @@
 /* A wrong wall clock for one process, by LD_PRELOAD. The file that RAKIT_TEST_CLOCK names holds the seconds to add;
- * without the file the clock is right. Linux has no namespace for the wall clock. */
+ * without the file the clock is right. It counts as synchronised unless the file RAKIT_TEST_UNSYNCHRONISED exists.
+ * Linux has no namespace for the wall clock. */
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
+#include <sys/timex.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -19,4 +21,10 @@ int clock_gettime(clockid_t clock, struct timespec *now) {
     }
     errno = error;
     return result;
+}
+
+int adjtimex(struct timex *state) {
+    const char *name = getenv("RAKIT_TEST_UNSYNCHRONISED");
+    state->maxerror = name && access(name, F_OK) == 0 ? 16000000 : 0;
+    return TIME_OK;
 }

@@ -4,6 +4,7 @@
 //! accepts each step only once.
 
 use api_contract::error::Problem;
+use api_reads::ports::Queries;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha1::Sha1;
 use subtle::ConstantTimeEq as _;
@@ -19,6 +20,11 @@ const ALPHABET: &[u8; 32] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
 pub fn new() -> Result<Vec<u8>, Problem> {
     super::token::random::<SECRET_BYTES>().map(Vec::from)
+}
+
+/// [`step_of`] by either of the node's clocks. After a suspension, only the wall clock agrees with the holder's phone.
+pub fn step_now(secret: &[u8], text: &str, queries: &dyn Queries) -> Option<u64> {
+    step_of(secret, text, queries.now()).or_else(|| step_of(secret, text, queries.wall_time()))
 }
 
 /// Returns the time step whose TOTP code equals `text`. Only the steps that are accepted at `now` are tried.

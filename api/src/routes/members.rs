@@ -1,8 +1,10 @@
 //! Operator endpoints for membership, leadership and cluster state.
 
+use api_contract::conditions::MemberChange;
 use api_contract::dto::cluster::{
     Leader, Level, MemberBody, NodeNumber, ReplacementBody, Snapshot, parse_transfer,
 };
+use api_contract::dto::roles::NodeRole;
 use api_contract::dto::rollout::Rollout;
 use api_contract::dto::sites::{PreferredSitesBody, SiteBody};
 use api_contract::error::{Code, Problem};
@@ -32,8 +34,28 @@ pub(super) async fn allocate(State(state): State<HandlerState>) -> Result<Respon
     json(StatusCode::CREATED, &NodeNumber { id: id.0 })
 }
 
-pub(super) async fn add(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
+/// Refuses a change that lets the loss of one site stop the count, unless the request accepts that.
+async fn check_sites(state: &HandlerState, params: &Params, change: MemberChange<'_>) -> Result<(), Problem> {
+    if params.flag("accept_site_risk")? {
+        return Ok(());
+    }
+    // Judge the members and sites that the leader has.
+    drop(state.linearizable().await?);
+    match change.risk(&state.ports().operations.status().nodes) {
+        Some(risk) if risk.needs_consent => Err(Problem::with_detail(Code::InvalidState, texts::site_risk())),
+        Some(_) | None => Ok(()),
+    }
+}
+
+pub(super) async fn add(
+    State(state): State<HandlerState>,
+    params: Params,
+    request: Request,
+) -> Result<Response, Problem> {
     let member = MemberBody::parse(&json_body(request).await?)?;
+    if member.role == NodeRole::Voter {
+        check_sites(&state, &params, MemberChange::Promote(member.id)).await?;
+    }
     state.ports().operations.add_member(member).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
@@ -45,6 +67,7 @@ pub(super) async fn remove(
 ) -> Result<Response, Problem> {
     let id = id.parse().map_err(|_| Problem::new(Code::NotFound))?;
     let forced_by = params.one("force")?.map(str::to_owned);
+    check_sites(&state, &params, MemberChange::Remove(id)).await?;
     state.ports().operations.remove_member(NodeId(id), forced_by).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
@@ -53,10 +76,12 @@ pub(super) async fn remove(
 pub(super) async fn replace(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
+    params: Params,
     request: Request,
 ) -> Result<Response, Problem> {
     let old = id.parse().map_err(|_| Problem::new(Code::NotFound))?;
     let new = ReplacementBody::parse(&json_body(request).await?)?;
+    check_sites(&state, &params, MemberChange::Replace { old, new: new.0 }).await?;
     state.ports().operations.replace_member(NodeId(old), new).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
@@ -78,10 +103,12 @@ pub(super) async fn change(
 pub(super) async fn set_site(
     State(state): State<HandlerState>,
     Path(id): Path<String>,
+    params: Params,
     request: Request,
 ) -> Result<StatusCode, Problem> {
     let id = id.parse().map_err(|_| Problem::new(Code::NotFound))?;
     let SiteBody { site } = SiteBody::parse(&json_body(request).await?)?;
+    check_sites(&state, &params, MemberChange::Relocate(id, site.as_deref())).await?;
     let change = SitesChange { nodes: vec![(NodeId(id), site)], preferred: None };
     state.ports().operations.set_sites(change).await?;
     Ok(StatusCode::NO_CONTENT)

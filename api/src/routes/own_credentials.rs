@@ -103,7 +103,8 @@ pub(super) async fn set(
     }
     // A one-time password works only once. One that was used to sign in cannot also remove the second factor.
     let used = caller.account.second_factor.as_ref().map_or(0, |factor| factor.last_step);
-    let step = second_factor::step_of(&secret, &totp, now).filter(|step| setting_up || *step > used);
+    let step = second_factor::step_now(&secret, &totp, state.ports().queries.as_ref())
+        .filter(|step| setting_up || *step > used);
     let Some(last_step) = step else {
         failures.failed(name, address, now);
         return Err(Problem::with_detail(Code::Forbidden, texts::second_factor_wrong()));

@@ -86,6 +86,7 @@ async fn sign_in(
     // which names exist.
     let view = state.linearizable().await?;
     let account = view.account_named(&offered.username)?.filter(|account| account.active);
+    let ledger = view.ledger()?;
     drop(view);
     let proof = proof(&state, &offered, account.as_ref(), attempt).await?;
     let Some((account, proof)) = account.zip(proof) else {
@@ -94,8 +95,9 @@ async fn sign_in(
     let step = match (&account.second_factor, &offered.totp) {
         (None, _) => None,
         (Some(factor), totp) => {
-            let step =
-                totp.as_deref().and_then(|totp| second_factor::step_of(&factor.secret, totp, queries.now()));
+            let step = totp
+                .as_deref()
+                .and_then(|totp| second_factor::step_now(&factor.secret, totp, queries.as_ref()));
             Some(step.filter(|step| *step > factor.last_step).ok_or_else(failed)?)
         }
     };
@@ -106,6 +108,12 @@ async fn sign_in(
     if is_code && app.is_some_and(|app| app != own_app) {
         let detail = if own_app == App::Desk { texts::code_for_desk() } else { texts::code_for_entry_app() };
         return Err(Problem::with_detail(Code::Forbidden, detail));
+    }
+    if account.code_has_expired(ledger.level, ledger.log_time) {
+        return Err(Problem::with_detail(
+            Code::Forbidden,
+            texts::code_expired(tally::account::CODE_DAYS_MAX),
+        ));
     }
     let signed_in = open_session(&state, &account, proof, step, address).await?.ok_or_else(failed)?;
     let mut response = no_store(json(StatusCode::CREATED, &signed_in)?);

@@ -174,8 +174,11 @@ async fn totp_is_required_from_enrolment_until_removal() {
     assert_eq!(sign_in(Some(&second)).await.status, 201);
     refused(&sign_in(Some(&second)).await, 401, "unauthenticated");
     refused(&set("DELETE", json!({"totp": second})).await, 403, "forbidden");
+    // The machine is suspended for twenty minutes, and the node does not follow that step.
+    world.node.clock_step_ms.store(1_200_000, Ordering::Relaxed);
+    assert_eq!(sign_in(Some(&code(LogTime(now().0 + 1_200_000)))).await.status, 201);
     world.node.clock_ms.fetch_add(30_000, Ordering::Relaxed);
-    assert_eq!(set("DELETE", json!({"totp": code(now())})).await.status, 204);
+    assert_eq!(set("DELETE", json!({"totp": code(LogTime(now().0 + 1_200_000))})).await.status, 204);
     assert_eq!(sign_in(None).await.status, 201);
 }
 

@@ -68,6 +68,13 @@ fn count_survives_only_if_a_majority_runs_outside_each_site() {
         assert_eq!(Survival::of(&layout(sites)).risk(), Some(risk), "{sites}");
     }
     assert_eq!(Survival::of_layout(&layout("Aabbc").nodes), Survival::Survives);
+    let mut severed = layout("abc");
+    severed.nodes[0].unreached = vec![3];
+    assert_eq!(Survival::of(&severed).risk(), Some(conditions::site_needed("b", 1, 2)));
+    assert_eq!(Survival::of_layout(&severed.nodes), Survival::Survives);
+    let mut meshed = layout("aabbc");
+    meshed.nodes[0].unreached = vec![3];
+    assert_eq!(Survival::of(&meshed), Survival::Survives, "node 2 or 4 can lead");
     let mut catching_up = layout("abc");
     catching_up.nodes[2].index = Some(1);
     assert_eq!(Survival::of(&catching_up).risk(), Some(conditions::site_needed("a", 1, 2)));

@@ -33,6 +33,7 @@ pub(crate) struct ModelNode {
     model: Mutex<Model>,
     applied: watch::Sender<u64>,
     pub(crate) clock_ms: AtomicU64,
+    pub(crate) clock_step_ms: AtomicU64,
     /// Number of calls to `local`, which returns a view of this node's state.
     pub(crate) local_views: AtomicU64,
     /// The old rows and log index that local reads see. `None` unless the node is simulating lag.
@@ -73,6 +74,7 @@ impl ModelNode {
             model: Mutex::new(model),
             applied: watch::Sender::new(index),
             clock_ms: AtomicU64::new(BEGIN_MS),
+            clock_step_ms: AtomicU64::new(0),
             leader_age_ms: AtomicI64::new(42),
             ..Self::default()
         })
@@ -177,6 +179,10 @@ impl Queries for ModelNode {
 
     fn now(&self) -> LogTime {
         LogTime(self.clock_ms.load(Ordering::Relaxed))
+    }
+
+    fn wall_time(&self) -> LogTime {
+        LogTime(self.now().0 + self.clock_step_ms.load(Ordering::Relaxed))
     }
 }
 

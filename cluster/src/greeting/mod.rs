@@ -150,7 +150,9 @@ impl<E: Engine> Greetings<E> {
         peers.retain(|member| member.id != self.node.id());
         let latency = self.node.peers().latency();
         let voters = self.node.configurations().into_iter().flatten().collect();
-        latency.begin_round(&peers.iter().map(|peer| peer.id).collect::<Vec<_>>(), voters);
+        let ids: Vec<NodeId> = peers.iter().map(|peer| peer.id).collect();
+        latency.begin_round(&ids, voters);
+        self.node.peers().reach().retain(&ids);
         // Greet the peers concurrently, so that an unreachable peer does not delay the others. Each call has its own
         // deadline.
         futures_util::future::join_all(peers.iter().map(|peer| self.visit(peer))).await;
@@ -165,7 +167,10 @@ impl<E: Engine> Greetings<E> {
     /// Greets a peer, measures the round trip to it, and prepares for a failover.
     async fn visit(&self, peer: &Member) {
         let peers = self.node.peers();
-        let Some(report) = self.greet(peer).await else { return peers.latency().record_silence(peer.id) };
+        let Some(report) = self.greet(peer).await else {
+            peers.reach().missed(peer.id);
+            return peers.latency().record_silence(peer.id);
+        };
         // The first greeting opens the connection, so its time is no round trip.
         if peers.latency().round_trip(peer.id).is_none() {
             self.greet(peer).await;

@@ -24,6 +24,7 @@ use crate::leadership::eligibility::Eligibility;
 use crate::leadership::preference::Preference;
 use crate::leadership::tracker::LeaderTracker;
 use crate::local::LocalNode;
+use crate::log_clock::LogClock;
 use crate::membership::Membership;
 use crate::monitor::Monitor;
 use crate::propose::Proposals;
@@ -72,6 +73,7 @@ pub(crate) struct Features<E: Engine> {
     pub(super) admission: Arc<Admission>,
     pub(crate) greetings: Arc<Greetings<E>>,
     pub(crate) skew: Arc<ClockSkew<E>>,
+    pub(crate) log_clock: Arc<LogClock<E>>,
     pub(crate) disk: Arc<DiskMonitor<E>>,
     pub(super) equality: Arc<Equality<E>>,
     pub(crate) fitness: Arc<Fitness<E>>,
@@ -101,6 +103,7 @@ impl<E: Engine> Features<E> {
 
         let greetings = Arc::new(Greetings::new(node.clone(), transfers.clone()));
         let skew = Arc::new(ClockSkew::new(node.clone(), greetings.clone()));
+        let log_clock = Arc::new(LogClock::new(node.clone(), skew.clone()));
         let disk = Arc::new(DiskMonitor::new(node.clone(), greetings.clone()));
         let equality = Arc::new(Equality::new(node.clone()));
         let fitness = Arc::new(Fitness::new(raft.clone(), node.clone()));
@@ -127,7 +130,7 @@ impl<E: Engine> Features<E> {
             node.clone(),
             admission.clone(),
             checks,
-            skew.clone(),
+            log_clock.clone(),
             attachments.clone(),
         ));
         let membership = Arc::new(Membership::new(
@@ -148,6 +151,7 @@ impl<E: Engine> Features<E> {
             admission,
             greetings,
             skew,
+            log_clock,
             disk,
             equality,
             fitness,
@@ -197,7 +201,7 @@ impl<E: Engine> Features<E> {
         let Self { node, proposals, .. } = self;
         let monitor = || Arc::new(Monitor::new(node.clone(), self.fitness.clone(), self.transfer.clone()));
         sweeper::spawn(node.clone(), proposals.clone());
-        let timekeeper = Arc::new(Timekeeper::new(node.clone(), proposals.clone(), self.skew.clone()));
+        let timekeeper = Arc::new(Timekeeper::new(node.clone(), proposals.clone(), self.log_clock.clone()));
         supervise("timekeeper", timekeeper, |timekeeper| async move { timekeeper.run().await });
         let state = (monitor(), self.tracker.clone(), self.drain.clone());
         supervise("quorum", state, |(monitor, tracker, drain)| monitor.watch_quorum(tracker, drain));

@@ -37,6 +37,11 @@ impl<E: Engine> Cluster<E> {
         self.features().node.log_time_ahead_ms()
     }
 
+    /// How far log time is behind the clocks, in milliseconds, if that is too far for the leader to take writes.
+    pub fn log_time_behind_ms(&self) -> Option<u64> {
+        self.features().log_clock.lag_ms().filter(|lag_ms| *lag_ms > tally::command::LOG_TIME_STEP_MS_MAX)
+    }
+
     /// Whether the last attempt to build a snapshot failed. The log grows until one succeeds.
     pub fn is_snapshot_failing(&self) -> bool {
         self.features().housekeeping.is_snapshot_failing()
@@ -156,6 +161,7 @@ impl<E: Engine> Cluster<E> {
             MemberStatus {
                 role,
                 reachable: own || alive.contains(&id) || node.peers().is_connected(member.id),
+                unreached: node.peers().reach().unreached_by(member.id, myself),
                 index: if own {
                     Some(last_index)
                 } else {

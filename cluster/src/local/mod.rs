@@ -103,7 +103,7 @@ impl<E: Engine> LocalNode<E> {
     }
 
     /// 0 before the cluster is founded, or if the state is unreadable.
-    fn log_time(&self) -> LogTime {
+    pub(crate) fn log_time(&self) -> LogTime {
         tally::query::StateQueries::ledger(&self.view()).map_or(LogTime(0), |ledger| ledger.log_time)
     }
 

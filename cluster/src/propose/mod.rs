@@ -32,10 +32,10 @@ use crate::admission::{Admission, Reservation};
 use crate::attachments::{Attachments, BucketChecks, rule};
 use crate::error::{OperateError, ProposeError};
 use crate::local::LocalNode;
+use crate::log_clock::LogClock;
 use crate::rpc::forwarding::Forwarding;
 use crate::runtime::{self, Instant};
 use crate::settings::PROPOSE_DEADLINE_MS;
-use crate::skew::ClockSkew;
 use crate::types::ProposalBytes;
 
 /// Maximum time to wait for a leader change before the next attempt.
@@ -50,7 +50,7 @@ pub(crate) struct Proposals<E: Engine> {
     node: Arc<LocalNode<E>>,
     admission: Arc<Admission>,
     checks: WriteChecks<E>,
-    skew: Arc<ClockSkew<E>>,
+    clock: Arc<LogClock<E>>,
     attachments: Arc<Attachments<E>>,
 }
 
@@ -60,11 +60,11 @@ impl<E: Engine> Proposals<E> {
         node: Arc<LocalNode<E>>,
         admission: Arc<Admission>,
         checks: WriteChecks<E>,
-        skew: Arc<ClockSkew<E>>,
+        clock: Arc<LogClock<E>>,
         attachments: Arc<Attachments<E>>,
     ) -> Self {
         let gatherer = Gatherer::start(raft, node.applied());
-        Self { gatherer, forwarding: Forwarding::default(), node, admission, checks, skew, attachments }
+        Self { gatherer, forwarding: Forwarding::default(), node, admission, checks, clock, attachments }
     }
 
     /// Proposes items in order on behalf of `principal`, through the current leader, and returns one result per item.
@@ -234,8 +234,12 @@ impl<E: Engine> Proposals<E> {
         if let Some(ended) = self.checks.refuse(proposal, deadline).await {
             return ended;
         }
+        let (stamp, is_current) = self.clock.stamp();
+        if !is_current && needs_present_time(proposal) {
+            return Attempt::NotWritten;
+        }
         proposal.header.node = self.node.id();
-        proposal.header.proposed_at = self.skew.stamp();
+        proposal.header.proposed_at = stamp;
         let bytes = store::codec::encode_proposal(proposal);
         if bytes.len() > PROPOSAL_BYTES_MAX {
             return Attempt::Refused(ProposeError::TooLarge);
@@ -255,6 +259,12 @@ impl<E: Engine> Proposals<E> {
             Err(_) => Attempt::Unknown,
         }
     }
+}
+
+/// Whether a client's write or a sign-in would get a false time, or a session that has already ended.
+fn needs_present_time(proposal: &Proposal) -> bool {
+    proposal.header.principal != Principal::System
+        || proposal.items.iter().any(|item| matches!(item.command, Command::OpenSession { .. }))
 }
 
 /// Converts the result of a system command into its outcome. A refusal by the rules is an error.

@@ -18,6 +18,7 @@ use tokio::sync::mpsc;
 use super::body::{Frames, PeerBody, collect};
 use super::clones::Runs;
 use super::identity::{self, NewestEpoch};
+use super::reach::Reach;
 use super::route::Route;
 use crate::dial::{BoxedIo, Dial, Purpose};
 use crate::member::{Member, MemberRole};
@@ -76,14 +77,20 @@ struct State {
     unanswered: u32,
 }
 
+/// State that is read from the headers of the peers' answers. All links share it.
+pub(crate) struct PeerHeaders {
+    pub(crate) newest_epoch: NewestEpoch,
+    pub(crate) runs: Runs,
+    pub(crate) reach: Reach,
+}
+
 /// A lazily connected HTTP/2 client for one peer and purpose.
 pub(crate) struct Link {
     peer: Member,
     purpose: Purpose,
     envelope: HeaderValue,
     dial: Arc<dyn Dial>,
-    newest_epoch: Arc<NewestEpoch>,
-    runs: Arc<Runs>,
+    headers: Arc<PeerHeaders>,
     state: Mutex<State>,
 }
 
@@ -93,11 +100,10 @@ impl Link {
         purpose: Purpose,
         envelope: HeaderValue,
         dial: Arc<dyn Dial>,
-        newest_epoch: Arc<NewestEpoch>,
-        runs: Arc<Runs>,
+        headers: Arc<PeerHeaders>,
     ) -> Self {
         let state = State { address: peer.peer_address.clone(), ..State::default() };
-        Self { peer, purpose, envelope, dial, newest_epoch, runs, state: Mutex::new(state) }
+        Self { peer, purpose, envelope, dial, headers, state: Mutex::new(state) }
     }
 
     pub(crate) const fn peer(&self) -> &Member {
@@ -176,19 +182,20 @@ impl Link {
         request.headers_mut().insert(identity::HEADER, self.envelope.clone());
         let greeted_at = (route == Route::Hello).then(runtime::now);
         if greeted_at.is_some() {
-            self.runs.introduce(request.headers_mut());
+            self.headers.runs.introduce(request.headers_mut());
         }
         let response = sender.send_request(request).await.map_err(|error| self.broken(&error))?;
         let (head, body) = response.into_parts();
         if head.status == StatusCode::OK {
             if let Some(at) = greeted_at {
-                self.runs.answered(self.peer.id, &head.headers, at);
+                self.headers.runs.answered(self.peer.id, &head.headers, at);
+                self.headers.reach.answered(self.peer.id, &head.headers);
             }
             return Ok(body);
         }
         if self.peer.role == MemberRole::Voter {
-            self.newest_epoch.record_header(&head.headers);
-            self.runs.refused(self.peer.id, &head.headers);
+            self.headers.newest_epoch.record_header(&head.headers);
+            self.headers.runs.refused(self.peer.id, &head.headers);
         }
         // The status has said that the peer refuses, even if its reason cannot be read.
         let mut reason = collect(body).await.unwrap_or_default();

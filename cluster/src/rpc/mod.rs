@@ -17,6 +17,7 @@ pub(crate) mod hello;
 pub(crate) mod identity;
 mod pacing;
 pub(crate) mod peers;
+pub(crate) mod reach;
 pub(crate) mod route;
 pub(crate) mod snapshot;
 pub(crate) mod transfers;

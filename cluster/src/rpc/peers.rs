@@ -9,8 +9,9 @@ use parking_lot::Mutex;
 use tally::ids::NodeId;
 
 use super::clones::Runs;
-use super::connection::Link;
+use super::connection::{Link, PeerHeaders};
 use super::identity::{LocalIdentity, NewestEpoch};
+use super::reach::Reach;
 use crate::dial::{Dial, Purpose};
 use crate::latency::Latency;
 use crate::member::Member;
@@ -19,15 +20,15 @@ pub(crate) struct Peers {
     myself: LocalIdentity,
     dial: Arc<dyn Dial>,
     links: Mutex<BTreeMap<(NodeId, Purpose), Arc<Link>>>,
-    newest_epoch: Arc<NewestEpoch>,
-    runs: Arc<Runs>,
+    headers: Arc<PeerHeaders>,
     latency: Arc<Latency>,
 }
 
 impl Peers {
     pub(crate) fn new(myself: LocalIdentity, dial: Arc<dyn Dial>, runs: Runs, latency: Latency) -> Self {
-        let (runs, latency) = (Arc::new(runs), Arc::new(latency));
-        Self { myself, dial, links: Mutex::default(), newest_epoch: Arc::default(), runs, latency }
+        let headers =
+            Arc::new(PeerHeaders { newest_epoch: NewestEpoch::default(), runs, reach: Reach::default() });
+        Self { myself, dial, links: Mutex::default(), headers, latency: Arc::new(latency) }
     }
 
     pub(crate) const fn latency(&self) -> &Arc<Latency> {
@@ -35,7 +36,11 @@ impl Peers {
     }
 
     pub(crate) fn runs(&self) -> &Runs {
-        &self.runs
+        &self.headers.runs
+    }
+
+    pub(crate) fn reach(&self) -> &Reach {
+        &self.headers.reach
     }
 
     pub(crate) const fn myself(&self) -> &LocalIdentity {
@@ -43,7 +48,7 @@ impl Peers {
     }
 
     pub(crate) fn newest_epoch(&self) -> &NewestEpoch {
-        &self.newest_epoch
+        &self.headers.newest_epoch
     }
 
     /// Returns the link to a member. Creates a new link on first use, and when the member's incarnation has changed.
@@ -54,8 +59,7 @@ impl Peers {
         }
         let envelope = self.myself.envelope(peer.id, peer.incarnation).to_header();
         let dial = Arc::clone(&self.dial);
-        let epochs = Arc::clone(&self.newest_epoch);
-        let link = Arc::new(Link::new(peer.clone(), purpose, envelope, dial, epochs, Arc::clone(&self.runs)));
+        let link = Arc::new(Link::new(peer.clone(), purpose, envelope, dial, Arc::clone(&self.headers)));
         links.insert((peer.id, purpose), Arc::clone(&link));
         link
     }

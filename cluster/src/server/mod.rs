@@ -111,6 +111,7 @@ impl<E: Engine> PeerServer<E> {
                 let mut response = Response::new(body);
                 if greeting {
                     runs.introduce(response.headers_mut());
+                    self.node.peers().reach().write_header(response.headers_mut());
                 }
                 response
             }

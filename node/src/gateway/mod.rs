@@ -239,6 +239,10 @@ impl Queries for Gateway {
     fn now(&self) -> LogTime {
         self.cluster.now()
     }
+
+    fn wall_time(&self) -> LogTime {
+        self.cluster.settings().clock.now()
+    }
 }
 
 impl Commands for Gateway {

@@ -125,6 +125,7 @@ impl Operations for Gateway {
                 cluster::Role::Edge => NodeRole::Edge,
             },
             reachable: member.reachable,
+            unreached: member.unreached.iter().map(|id| id.0).collect(),
             index: member.index,
             lag: member.index.map(|index| status.last_index.saturating_sub(index)),
             release: member.release,

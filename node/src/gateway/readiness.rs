@@ -101,6 +101,9 @@ impl Gateway {
         let age_ms_max = LEADER_AGE_MS_MAX.max(ELECTIONS_MAX * self.cluster.timers().election_max_ms);
         // An unreadable state must not fail the `founded` check. The `apply` check reports that problem.
         let unfounded = self.cluster.view().ledger().is_ok_and(|ledger| ledger.level == 0);
+        let has_leader = u64::try_from(age_ms).is_ok_and(|age_ms| age_ms <= age_ms_max);
+        // Log time stands still without a leader, which has its own check.
+        let behind_ms = self.cluster.log_time_behind_ms().filter(|_| has_leader);
         vec![
             Self::check("role", self.serves_officers(), texts::node_is_edge),
             self.not_stopping(),
@@ -110,9 +113,10 @@ impl Gateway {
             self.level(),
             Self::check("founded", !unfounded, texts::node_not_founded),
             Self::check("recovered", self.cluster.is_recovered(), texts::node_not_recovered),
-            Self::check("leader", u64::try_from(age_ms).is_ok_and(|age_ms| age_ms <= age_ms_max), || {
+            Self::check("leader", has_leader, || {
                 if age_ms < 0 { texts::node_never_heard_leader() } else { texts::node_lost_leader(age_ms) }
             }),
+            HealthCheck { name: "time", failure: behind_ms.map(|ms| texts::node_time_behind(ms / 60_000)) },
             Self::check("disk", self.cluster.disk_pressure() < cluster::DiskLevel::Critical, || {
                 texts::node_disk_full(self.cluster.free_bytes())
             }),

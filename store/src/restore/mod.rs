@@ -188,7 +188,7 @@ fn revoke<E: Engine>(engine: &E, plan: &EpochPlan) -> Result<u128, StoreError> {
     for id in (1..=ledger.accounts).map(AccountId).filter(|id| plan.end_sessions || disabled.contains(id)) {
         let key = RowKey::Account(id);
         let Some(Row::Account(mut account)) = read_row(engine, &key)? else { continue };
-        account.sessions_after = account.ending_sessions(ledger.log_time);
+        account.sessions_after = account.ending_sessions_only(ledger.level, ledger.log_time);
         if account.active && disabled.contains(&id) {
             account.active = false;
             ledger.super_admins -= u64::from(account.role == Role::SuperAdmin && ledger.super_admins > 0);

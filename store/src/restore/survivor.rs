@@ -248,8 +248,8 @@ fn moves_attachments(entry: &LogEntry) -> bool {
 fn apply_to_ledger(ledger: &mut Ledger, frame: &[u8]) {
     // Skip an entry that cannot be decoded. The replay names it.
     let Ok(proposal) = codec::decode_proposal(frame) else { return };
-    ledger.log_time = log_time(ledger.log_time, proposal.header.proposed_at);
     for item in proposal.items {
+        ledger.log_time = log_time(ledger.log_time, proposal.header.proposed_at);
         if let Command::Found { name, epoch, next_node, .. } = item.command {
             if ledger.epoch == 0 {
                 ledger.name = name;

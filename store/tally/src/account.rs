@@ -222,7 +222,30 @@ pub struct SmsKey {
     pub sessions_after: LogTime,
 }
 
+/// From this feature level on, an unused code of the back office expires.
+pub const CODE_EXPIRY_LEVEL: u32 = 11;
+pub const CODE_DAYS_MAX: u64 = 30;
+
 impl Account {
+    /// Whether its code is one of the back office that was left unused for too long. Issuing such a code sets
+    /// `sessions_after`. An account from before [`CODE_EXPIRY_LEVEL`] may lack that time, and keeps its code.
+    pub fn code_has_expired(&self, level: u32, now: LogTime) -> bool {
+        self.has_expiring_code(level)
+            && now.ms_since(self.sessions_after) > CODE_DAYS_MAX * 24 * 60 * 60 * 1_000
+    }
+
+    fn has_expiring_code(&self, level: u32) -> bool {
+        level >= CODE_EXPIRY_LEVEL
+            && self.role != Role::Officer
+            && self.code.as_ref().is_some_and(|code| code.used.is_none())
+            && self.sessions_after != LogTime::default()
+    }
+
+    /// [`Self::ending_sessions`] while the credential stays. An unused code has no session, and must not get a later end.
+    pub fn ending_sessions_only(&self, level: u32, now: LogTime) -> LogTime {
+        if self.has_expiring_code(level) { self.sessions_after } else { self.ending_sessions(now) }
+    }
+
     /// Returns the value to store in [`Self::sessions_after`] to end all existing sessions, including any opened in the
     /// current millisecond.
     pub fn ending_sessions(&self, now: LogTime) -> LogTime {

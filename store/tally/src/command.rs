@@ -332,7 +332,7 @@ pub const RELEASE_BYTES_MAX: usize = 64;
 pub const PROPOSAL_BYTES_MAX: usize = 256 * 1024;
 /// Longest name of a region, station, contest or option, in bytes.
 pub const NAME_BYTES_MAX: usize = 200;
-/// The timestamp of a Raft log entry exceeds that of the previous entry by at most this many milliseconds.
+/// Each item of a log entry advances log time by at most this many milliseconds.
 pub const LOG_TIME_STEP_MS_MAX: u64 = 60_000;
 
 /// Maximum number of attachments per submission at the given feature level.
@@ -340,7 +340,7 @@ pub(crate) const fn attachments_max(level: u32) -> usize {
     if level >= 3 { ATTACHMENTS_MAX } else { 16 }
 }
 
-/// The log time of an entry. Log time never decreases, and advances by at most [`LOG_TIME_STEP_MS_MAX`] per entry.
+/// The log time of an item. Log time never decreases, and advances by at most [`LOG_TIME_STEP_MS_MAX`] per item.
 pub fn log_time(last: LogTime, proposed_at: LogTime) -> LogTime {
     if last == LogTime::default() {
         return proposed_at;

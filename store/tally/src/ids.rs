@@ -70,7 +70,7 @@ impl LogTime {
     }
 
     /// The milliseconds that have passed since `earlier`; 0 if that time is still ahead.
-    pub(crate) const fn ms_since(self, earlier: Self) -> u64 {
+    pub const fn ms_since(self, earlier: Self) -> u64 {
         self.0.saturating_sub(earlier.0)
     }
 }

@@ -35,6 +35,8 @@ catalog! {
     change_in_progress(): "perubahan anggota lain lebih dahulu; ulangi setelah selesai",
         "another change of members came first; ask again when it is done";
     cluster_name_differs(name): "nama klaster ini \"{name}\"", "the name of this cluster is \"{name}\"";
+    site_risk(): "setelah perubahan ini, penghitungan tidak bertahan bila satu lokasi hilang; tidak ada yang berubah, accept_site_risk=true meneruskannya",
+        "after this change, the count would not survive the loss of a site; nothing was changed, accept_site_risk=true goes on";
     incarnation_wrong(): "incarnation: 32 angka heksadesimal", "incarnation: 32 hexadecimal digits";
     number_not_allocated(node): "nomor {node} tidak pernah diberikan; lihat status",
         "number {node} was never given out; check the status";
@@ -174,6 +176,8 @@ catalog! {
         "this node has not seen the cluster's founding yet, which needs node 1 and a majority";
     node_not_recovered(): "simpul ini belum menyusul keadaannya sebelum berhenti",
         "this node has not caught up with what it may have answered before its last stop";
+    node_time_behind(minutes): "waktu log tertinggal {minutes} menit; pemimpin menyusulnya setelah jamnya tersinkron, paling lama tiga menit lagi",
+        "log time is {minutes} min behind; the leader catches up once its clock is synchronised, or within three minutes";
     node_never_heard_leader(): "pemimpin belum terdengar sejak simpul menyala", "no leader was heard since the start";
     node_lost_leader(age_ms): "pemimpin dengan mayoritas terakhir terdengar {age_ms} ms yang lalu",
         "a leader with a majority was last heard {age_ms} ms ago";

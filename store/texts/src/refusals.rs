@@ -30,6 +30,8 @@ catalog! {
         "This user name is taken. Use another, or reset that account.";
     sign_in_failed(): "Nama akun, kata sandi, atau kode tidak cocok. Periksa lalu coba lagi.",
         "The user name, password or code is wrong. Check them and try again.";
+    code_expired(days): "Kode ini tidak dipakai dalam {days} hari, jadi tidak berlaku lagi. Minta kartu baru kepada admin.",
+        "This code was not used within {days} days, so it has expired. Ask an admin for a new card.";
     code_for_desk(): "Kode ini untuk meja petugas, bukan aplikasi entri. Kode belum terpakai.",
         "This code is for the back office, not the entry app. It is still unused.";
     code_for_entry_app(): "Kode ini untuk aplikasi entri, bukan meja petugas. Kode belum terpakai.",

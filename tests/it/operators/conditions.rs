@@ -1,6 +1,7 @@
 //! Real faults and notices reach every outlet: the commands, the console, `/readyz` and the metrics.
 
 use std::fs::{self, File};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
 use kit::command::CommandOutput;
@@ -167,6 +168,46 @@ async fn log_time_ahead_of_a_corrected_clock_is_a_fault() {
     fs::remove_file(folder.path().join("clock")).unwrap();
     cluster.start(0);
     assert_shown(&cluster, 0, "log-time-ahead", "detik di depan jam", 3).await;
+}
+
+#[tokio::test]
+async fn log_time_waits_for_a_synchronised_clock_and_then_catches_up_before_the_first_form() {
+    if Path::new("/run/systemd/timesync/synchronized").exists() {
+        eprintln!("SKIPPED: this machine's time service has marked its clock as synchronised");
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let (clock, unsynchronised) = (folder.path().join("clock"), folder.path().join("unsynchronised"));
+    let mut environment = super::wrong_clock(folder.path()).await;
+    environment.push(("RAKIT_TEST_UNSYNCHRONISED".into(), text(&unsynchronised).into()));
+    environment.push(("RAKIT_WAIT_S".into(), "600".into()));
+    let mut cluster = Cluster::alone(&std::env::temp_dir(), environment).await;
+    cluster.load(&VILLAGES).await;
+    cluster.kill(0).await;
+    // The machine was off for eight days, and boots with a clock that is another twenty ahead.
+    write_file(&unsynchronised, "");
+    write_file(&clock, &(28 * super::DAY_S).to_string());
+    cluster.start(0);
+    wait::until("the wait for the clock", async || {
+        cluster.ops(0, "/readyz/officer").await.filter(|answer| answer.text.contains("[-]time"))
+    })
+    .await;
+    let credential = serde_json::json!({"username": "admin", "password": kit::node::PASSWORD});
+    let sign_in = cluster.http().post(format!("{}/api/v1/session", cluster.nodes()[0].officer));
+    client::send(sign_in.json(&credential)).await.unwrap().expect_status(503);
+    let corrected = folder.path().join("corrected");
+    write_file(&corrected, &(8 * super::DAY_S).to_string());
+    fs::rename(corrected, &clock).unwrap();
+    fs::remove_file(&unsynchronised).unwrap();
+    cluster.ready(0).await;
+    let station = &stations()[0];
+    cluster.admin(0).await.report(station, [30, 20, 10], 1).await;
+    let page =
+        cluster.public(0, &format!("/api/v1/stations/{station}/ppwp?consistency=linearizable")).await.json();
+    let mut date = Command::new("date");
+    let at = run(date.args(["+%s", "--date", page["history"][0]["at"].as_str().unwrap()])).await.stdout;
+    let began = fs::metadata(folder.path().join("clock.so")).unwrap().mtime();
+    assert_eq!((at.trim().parse::<i64>().unwrap() - began) / 3_600, 8 * 24);
 }
 
 #[tokio::test]

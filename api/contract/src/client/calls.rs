@@ -258,20 +258,25 @@ impl<T: Transport> Client<T> {
     }
 
     /// Adds a learner, or promotes it if the requested role is `voter`.
-    pub async fn add_member(&self, member: &MemberBody) -> Answer<()> {
-        let call = Call::of(OpsCall::AddMember, &[]).with_json(member)?;
+    pub async fn add_member(&self, member: &MemberBody, accepts_risk: bool) -> Answer<()> {
+        let call = Call::of(OpsCall::AddMember, &[]).with_query(site_risk(accepts_risk)).with_json(member)?;
         self.call_without_result(&call).await
     }
 
     /// Removes a member. Pass the cluster's name as `forced_by` to skip the check that enough voters remain.
-    pub async fn remove_member(&self, id: u64, forced_by: Option<&str>) -> Answer<()> {
+    pub async fn remove_member(&self, id: u64, forced_by: Option<&str>, accepts_risk: bool) -> Answer<()> {
         let force = forced_by.map(|name| format!("force={}", encoded(name)));
-        self.call_without_result(&Call::of(OpsCall::RemoveMember, &[&id.to_string()]).with_query(force)).await
+        self.call_without_result(
+            &Call::of(OpsCall::RemoveMember, &[&id.to_string()])
+                .with_query(force)
+                .with_query(site_risk(accepts_risk)),
+        )
+        .await
     }
 
     /// Replaces a voter with a learner.
-    pub async fn replace_member(&self, old: u64, new: u64) -> Answer<()> {
-        let call = Call::of(OpsCall::ReplaceMember, &[&old.to_string()]);
+    pub async fn replace_member(&self, old: u64, new: u64, accepts_risk: bool) -> Answer<()> {
+        let call = Call::of(OpsCall::ReplaceMember, &[&old.to_string()]).with_query(site_risk(accepts_risk));
         self.call_without_result(&call.with_json(&ReplacementBody { by: new })?).await
     }
 
@@ -282,8 +287,8 @@ impl<T: Transport> Client<T> {
     }
 
     /// Sets a member's site; `None` removes it.
-    pub async fn set_site(&self, id: u64, site: Option<String>) -> Answer<()> {
-        let call = Call::of(OpsCall::SetSite, &[&id.to_string()]);
+    pub async fn set_site(&self, id: u64, site: Option<String>, accepts_risk: bool) -> Answer<()> {
+        let call = Call::of(OpsCall::SetSite, &[&id.to_string()]).with_query(site_risk(accepts_risk));
         self.call_without_result(&call.with_json(&SiteBody { site })?).await
     }
 
@@ -372,4 +377,9 @@ impl<T: Transport> Client<T> {
         let query = index.map(|index| format!("index={index}"));
         self.call(&Call::of(OpsCall::GetStateHash, &[]).with_query(query)).await
     }
+}
+
+/// The parameter that lets a change of members end the survival of a site's loss.
+fn site_risk(is_accepted: bool) -> Option<String> {
+    is_accepted.then(|| "accept_site_risk=true".to_owned())
 }

@@ -143,7 +143,8 @@ impl Call {
 
     fn with_query(self, query: Option<String>) -> Self {
         let Some(query) = query else { return self };
-        Self { path: format!("{}?{query}", self.path), ..self }
+        let separator = if self.path.contains('?') { '&' } else { '?' };
+        Self { path: format!("{}{separator}{query}", self.path), ..self }
     }
 
     pub fn with_json<B: serde::Serialize>(mut self, body: &B) -> Result<Self, ClientError> {

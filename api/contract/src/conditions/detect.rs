@@ -21,6 +21,7 @@ const LOG_TIME_AHEAD_MS_MAX: u64 = 10 * 60 * 1_000;
 /// All conditions that the answering node knows of, the most severe first.
 pub fn of(cluster: &Cluster) -> Vec<Condition> {
     let mut found = of_cluster(cluster);
+    found.extend(broken_links(cluster));
     found.extend(cluster.signals.iter().flat_map(Signals::all_followers).flat_map(|one| of_follower(&one)));
     for member in &cluster.nodes {
         found.extend(of_member(member, cluster).into_iter().map(|one| one.on(member.id, member.role)));
@@ -96,6 +97,12 @@ fn of_cluster(cluster: &Cluster) -> Vec<Condition> {
         sites::leader_elsewhere(cluster),
     ];
     found.into_iter().flatten().collect()
+}
+
+fn broken_links(cluster: &Cluster) -> impl Iterator<Item = Condition> {
+    let pairs = voters(cluster).flat_map(|one| voters(cluster).map(move |other| (one, other)));
+    let broken = pairs.filter(|(one, other)| one.id < other.id && !sites::is_linked(one, other));
+    broken.map(|(one, other)| list::link_broken(one.id, other.id))
 }
 
 fn of_follower(follower: &Follower) -> Vec<Condition> {

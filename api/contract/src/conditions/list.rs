@@ -53,6 +53,9 @@ conditions! {
     NoLeader: "no-leader", Fault, Member, "NoLeader", no_leader():
         "tidak ada pemimpin yang dikenal mayoritas, jadi formulir tidak diterima; baca log simpulnya (docs/operating/recover.md). Bila alamatnya berubah: docs/operating/new-addresses.md. Bila berhenti setiap kali menyala: docs/operating/bad-entry.md",
         "no leader that a majority knows, so no forms are taken; read the nodes' logs (docs/operating/recover.md). If their addresses changed: docs/operating/new-addresses.md. If they stop at each start: docs/operating/bad-entry.md";
+    LinkBroken: "link", Fault, Member, "ConditionWarning", link_broken(one, other):
+        "sambungan antara simpul {one} dan {other} putus, walau keduanya berjalan, jadi hilangnya simpul lain dapat menghentikan penghitungan; periksa jaringan dan firewall di antara keduanya",
+        "the link between nodes {one} and {other} is broken, although both run, so the loss of another node can stop the count; check the network and the firewalls between them";
     DisksFull: "disks-full", Fault, Open, "DiskFull", disks_full():
         "diska mayoritas simpul hampir penuh, jadi formulir ditolak; kosongkan tempat (docs/operating/full-disk.md)",
         "the disks of a majority are nearly full, so forms are refused; free disk space (docs/operating/full-disk.md)";

@@ -7,6 +7,7 @@
 mod address;
 mod detect;
 mod list;
+mod member_change;
 pub mod readiness;
 mod sites;
 
@@ -15,6 +16,7 @@ pub use detect::{
     BACKUP_LAG_MS_MAX, LAG_ENTRIES_MAX, disks_refuse_forms, has_majority, lag, of, unreachable,
 };
 pub use list::*;
+pub use member_change::{MemberChange, SiteRisk};
 pub use sites::Survival;
 use texts::{Bilingual, Language, Message};
 

@@ -1,7 +1,7 @@
 //! Whether the count survives the loss of any one site.
 //!
 //! Invariant: a form or a photo on the nodes is acknowledged by a majority of the voters. So if the voters outside each
-//! site are a majority, one of them has it, and they keep accepting forms.
+//! site are a majority, one of them has it. They keep accepting forms if one of them reaches that majority.
 
 use std::collections::BTreeSet;
 
@@ -22,27 +22,37 @@ pub enum Survival {
 impl Survival {
     /// Judges the members as they are now.
     pub fn of(cluster: &Cluster) -> Self {
-        Self::with(&cluster.nodes, |member| is_sound(member, cluster))
+        Self::with(&cluster.nodes, |leader, member| is_sound(member, cluster) && is_linked(leader, member))
     }
 
     /// Judges the members as if `stopped` were down too.
     pub fn without(cluster: &Cluster, stopped: u64) -> Self {
-        Self::with(&cluster.nodes, |member| member.id != stopped && is_sound(member, cluster))
+        Self::with(&cluster.nodes, |leader, member| {
+            member.id != stopped && is_sound(member, cluster) && is_linked(leader, member)
+        })
     }
 
     /// Judges only where the voters are, as if all of them were running.
     pub fn of_layout(members: &[Member]) -> Self {
-        Self::with(members, |_| true)
+        Self::with(members, |_, _| true)
     }
 
-    fn with(members: &[Member], is_up: impl Fn(&Member) -> bool) -> Self {
+    /// `follows(leader, member)` says whether the member would acknowledge that leader's entries.
+    fn with(members: &[Member], follows: impl Fn(&Member, &Member) -> bool) -> Self {
         let voters: Vec<&Member> = members.iter().filter(|member| member.role == NodeRole::Voter).collect();
         let sites: BTreeSet<&str> = voters.iter().filter_map(|voter| voter.site.as_deref()).collect();
         let outside = |site: &str| -> Vec<&Member> {
             voters.iter().copied().filter(|voter| voter.site.as_deref() != Some(site)).collect()
         };
         let largest = sites.iter().map(|site| (outside(site).len(), site)).min();
-        let up_outside = |site: &str| outside(site).into_iter().filter(|voter| is_up(voter)).count();
+        let up_outside = |site: &str| {
+            let left = outside(site);
+            let leaders = left.iter().filter(|leader| follows(leader, leader));
+            leaders
+                .map(|leader| left.iter().filter(|voter| follows(leader, voter)).count())
+                .max()
+                .unwrap_or(0)
+        };
         let most_needed = sites.iter().map(|site| (up_outside(site), site)).min();
         let Some(((others, largest), (left, most_needed))) = largest.zip(most_needed) else {
             return Self::NoSites;
@@ -110,6 +120,10 @@ fn photos(members: &[Member], answers: &[&Cluster], language: Language) -> Strin
     } else {
         text!(language, " beserta fotonya", " and photo")
     }
+}
+
+pub(super) fn is_linked(one: &Member, other: &Member) -> bool {
+    !one.unreached.contains(&other.id) && !other.unreached.contains(&one.id)
 }
 
 /// Whether the member can acknowledge new log entries.

@@ -195,6 +195,9 @@ pub struct Member {
     pub role: NodeRole,
     /// Whether it responded recently.
     pub reachable: bool,
+    /// The members that it does not reach, although the node that answers hears both.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreached: Vec<u64>,
     /// The member's last known log index.
     #[schema(required)]
     pub index: Option<u64>,

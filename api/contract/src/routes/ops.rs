@@ -90,19 +90,20 @@ routes! {
             body::<JoinAnswer>(examples::JOIN_ANSWER) => [json::<Invitation>(200)],
             "Answer an invited node | Jawab permintaan simpul yang diundang",
             "Gives the new node its number and certificates.";
-        AddMember: Post "/api/v1/cluster/members", ADMIN, [], body::<MemberBody>(examples::MEMBER) => [status(204)],
+        AddMember: Post "/api/v1/cluster/members", ADMIN, [SITE_RISK], body::<MemberBody>(examples::MEMBER)
+            => [status(204)],
             "Add or promote a member | Tambah atau naikkan anggota", "Adds a learner, or promotes it if role is voter.";
-        RemoveMember: Delete "/api/v1/cluster/members/{id}", ADMIN, [MEMBER, FORCE] => [status(204)],
+        RemoveMember: Delete "/api/v1/cluster/members/{id}", ADMIN, [MEMBER, FORCE, SITE_RISK] => [status(204)],
             "Remove a member | Keluarkan anggota", "Refused if too few voters would remain.";
         MoveMember: Put "/api/v1/cluster/members/{id}", ADMIN, [MEMBER], body::<MemberBody>(examples::MEMBER)
             => [status(204)],
             "Change a member's addresses | Ganti alamat anggota", "The ids in the path and the body must match.";
-        ReplaceMember: Post "/api/v1/cluster/members/{id}/replace", ADMIN, [MEMBER],
+        ReplaceMember: Post "/api/v1/cluster/members/{id}/replace", ADMIN, [MEMBER, SITE_RISK],
             body::<ReplacementBody>(r#"{"by": 5}"#) => [status(204)],
             "Replace a voter with a learner | Gantikan anggota penuh dengan calon anggota",
             "The number of voters stays.";
-        SetSite: Put "/api/v1/cluster/members/{id}/site", ADMIN, [MEMBER], body::<SiteBody>(r#"{"site": "batam"}"#)
-            => [status(204)],
+        SetSite: Put "/api/v1/cluster/members/{id}/site", ADMIN, [MEMBER, SITE_RISK],
+            body::<SiteBody>(r#"{"site": "batam"}"#) => [status(204)],
             "Set a member's site | Tetapkan lokasi anggota", "A site is a data centre.";
         PreferSites: Put "/api/v1/cluster/preferred-sites", ADMIN, [],
             body::<PreferredSitesBody>(r#"{"sites": ["jakarta"]}"#) => [status(204)],

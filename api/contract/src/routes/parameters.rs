@@ -183,6 +183,7 @@ groups! {
     BACKUP: [path("id", Values::Text, "cadangan-1", "Value of the header Rakit-Backup.")];
     WITNESS: [path("name", Values::Text, "pemantau", "The witness's name.")];
     FORCE: [query("force", Values::Text, "rakit", "The cluster's name, to proceed with too few voters.")];
+    SITE_RISK: [query("accept_site_risk", Values::Flag, "true", "Proceed although the loss of a site then stops the count.")];
     AT_INDEX: [query("index", Values::Number, "1", "A remembered log index. Default: the newest state.")];
     STALE: [query("stale", Values::OneOf(|| vec!["allow"]), "allow", "Accept an unconfirmed state.")];
     LOG_AFTER: [query("after", Values::Number, "0", "Index of the caller's last entry.").required()];

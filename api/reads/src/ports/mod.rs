@@ -93,6 +93,10 @@ pub trait Queries: Send + Sync + 'static {
     fn mark_dirty(&self);
     /// This node's clock, for sessions and pages.
     fn now(&self) -> LogTime;
+    /// The machine's clock, also after a step that [`Self::now`] does not follow.
+    fn wall_time(&self) -> LogTime {
+        self.now()
+    }
 }
 
 pub trait Commands: Send + Sync + 'static {

@@ -93,18 +93,10 @@ async fn minute(fleet: &Fleet, name: &str) -> Option<String> {
     Some(page(fleet).await?.split_once(&format!("{name}: sampai "))?.1.split_once('<')?.0.to_owned())
 }
 
-/// Sets all clocks ahead, and waits until the timestamps of Raft entries catch up. Each entry can advance the timestamp
-/// by at most `LOG_TIME_STEP_MS_MAX`.
+/// Sets all clocks ahead. The nodes are ready once log time has caught up.
 async fn pass_time(fleet: &mut Fleet, time_ms: u64) -> Result<(), RunError> {
-    let before = fleet.public(0)?.status().await.map_err(violation)?.value.index;
-    let wanted = before.saturating_add(time_ms.div_ceil(LOG_TIME_STEP_MS_MAX));
     let ahead_s = i64::try_from((time_ms + LOG_TIME_STEP_MS_MAX) / 1_000).map_err(harness)?;
-    fleet.restart_ahead(ahead_s).await?;
-    let node = fleet.public(0)?;
-    let followed = async || (node.status().await.ok()?.value.index >= wanted).then_some(());
-    poll_every(PACE, PATIENCE * 3, followed)
-        .await
-        .ok_or_else(|| violation("log time does not follow the clocks"))
+    fleet.restart_ahead(ahead_s).await.map(drop)
 }
 
 pub(super) async fn offline_witness(stage: &mut Stage<'_>, history: &History, hours: u8) -> Verdicts {

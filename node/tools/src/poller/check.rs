@@ -69,7 +69,9 @@ pub(crate) fn of_member(survey: &Survey, node: NodeId) -> Vec<Condition> {
 
 /// Adds the wanted conditions that any member reports, each kind once.
 fn add_reported(found: &mut Vec<Condition>, survey: &Survey, is_wanted: impl Fn(&Condition) -> bool) {
-    for one in survey.reports().flat_map(|report| &report.conditions) {
+    // The leader's report comes first: behind a broken link, a follower takes a running node for lost.
+    let leader = survey.leader().and_then(|leader| survey.report_of(leader));
+    for one in leader.into_iter().chain(survey.reports()).flat_map(|report| &report.conditions) {
         if is_wanted(one) && found.iter().all(|known| known.kind != one.kind) {
             found.push(one.clone());
         }

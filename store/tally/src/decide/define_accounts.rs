@@ -6,7 +6,7 @@
 use alloc::collections::BTreeMap;
 use alloc::string::String;
 
-use crate::account::{Account, ActivationCode, Role, username_allowed};
+use crate::account::{Account, ActivationCode, CODE_EXPIRY_LEVEL, Role, username_allowed};
 use crate::audit::{AccountChange, AuditEvent};
 use crate::command::{AccountDefinition, NewCredential};
 use crate::ids::{AccountId, LogTime};
@@ -45,10 +45,10 @@ pub(super) fn decide(
         let after = match &before {
             Some(before) => {
                 caller.governs(before.role, before.scope)?;
-                changed(before, definition, case.now)
+                changed(before, definition, case)
             }
             None if definition.credential == NewCredential::Kept => return Err(malformed(position)),
-            None => created(draft, definition)?,
+            None => created(draft, definition, case.now)?,
         };
         match &before {
             None => count.created(),
@@ -94,10 +94,16 @@ fn secrets(credential: &NewCredential) -> (Option<String>, Option<ActivationCode
     }
 }
 
-fn created(draft: &mut Draft, definition: &AccountDefinition) -> Result<Account, Contradiction> {
+fn created(
+    draft: &mut Draft,
+    definition: &AccountDefinition,
+    now: LogTime,
+) -> Result<Account, Contradiction> {
     let number = draft.ledger.accounts.checked_add(1).ok_or(Contradiction::Overflow)?;
     draft.ledger.accounts = number;
     let (password_hash, code) = secrets(&definition.credential);
+    let expires =
+        code.is_some() && definition.role != Role::Officer && draft.ledger.level >= CODE_EXPIRY_LEVEL;
     Ok(Account {
         id: AccountId(number),
         username: definition.username.clone(),
@@ -107,25 +113,31 @@ fn created(draft: &mut Draft, definition: &AccountDefinition) -> Result<Account,
         code,
         second_factor: None,
         active: definition.active,
-        sessions_after: LogTime::default(),
+        sessions_after: if expires { now } else { LogTime::default() },
         sms_key: None,
     })
 }
 
 /// The account with `definition` applied. A new credential removes the second factor, because admins issue new
 /// credentials to reset locked-out users. Repeating the same credential changes nothing.
-fn changed(before: &Account, definition: &AccountDefinition, now: LogTime) -> Account {
+fn changed(before: &Account, definition: &AccountDefinition, case: &Case<'_>) -> Account {
     let same = match &definition.credential {
         NewCredential::Kept => true,
         NewCredential::Password(hash) => before.password_hash.as_ref() == Some(hash),
         NewCredential::Code(digest) => before.code.as_ref().is_some_and(|code| code.digest == *digest),
     };
-    let ends_sessions = !same || (before.active && !definition.active);
+    let sessions_after = if !same {
+        before.ending_sessions(case.now)
+    } else if before.active && !definition.active {
+        before.ending_sessions_only(case.ledger.level, case.now)
+    } else {
+        before.sessions_after
+    };
     let after = Account {
         role: definition.role,
         scope: definition.scope,
         active: definition.active,
-        sessions_after: if ends_sessions { before.ending_sessions(now) } else { before.sessions_after },
+        sessions_after,
         ..before.clone()
     };
     if same {

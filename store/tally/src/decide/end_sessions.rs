@@ -18,7 +18,10 @@ pub(super) fn decide(
 ) -> CommandResult {
     let account = case.rows.account(id)?.ok_or(Refusal::Forbidden)?;
     caller.governs(account.role, account.scope)?;
-    let changed = Account { sessions_after: account.ending_sessions(case.now), ..account.clone() };
+    let changed = Account {
+        sessions_after: account.ending_sessions_only(case.ledger.level, case.now),
+        ..account.clone()
+    };
     draft.put(RowKey::Account(id), Row::Account(changed));
     draft.note(AuditEvent::SessionsEnded { account: id });
     Ok(Outcome::Done)

@@ -45,7 +45,9 @@ pub(super) fn decide(
         }
         return Ok(Outcome::SessionOpened { account: account.id, expires_at: session.expires_at });
     }
-    if !proof_is_valid(account, opening.proof, case.now) {
+    if !proof_is_valid(account, opening.proof, case.now)
+        || account.code_has_expired(case.ledger.level, case.now)
+    {
         return Err(Refusal::Unauthenticated.into());
     }
     let mut after = account.clone();

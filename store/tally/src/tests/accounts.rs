@@ -90,6 +90,26 @@ fn activation_code_gives_one_session_even_if_retried() {
 }
 
 #[test]
+fn unused_code_expires_only_for_the_back_office() {
+    for (role, days, is_valid) in
+        [(Role::Certifier, 29, true), (Role::Certifier, 31, false), (Role::Officer, 31, true)]
+    {
+        let mut world = super::world::at_level(crate::account::CODE_EXPIRY_LEVEL);
+        world.accept(ADMIN, define(AccountDefinition { role, ..with_code("kpps-1", "1101012001") }));
+        for _ in 0..days * 24 {
+            world.now += 3_600_000;
+            world.entry(Principal::System, (0..60).map(|_| super::world::item(Command::Mark)).collect());
+        }
+        world.ask(ADMIN, Command::EndSessions(NEW));
+        assert_eq!(
+            !refused(&world.ask(Principal::System, activate(50, 1))),
+            is_valid,
+            "{role:?}, {days} days"
+        );
+    }
+}
+
+#[test]
 fn idle_session_expires() {
     let mut world = World::new();
     world.accept(ADMIN, define(with_code("kpps-1", HERE)));

@@ -162,7 +162,7 @@ async fn remove_unfinished(client: &OperatorClient, address: &str, output: &Outp
         .iter()
         .filter(|member| member.role != NodeRole::Voter && !member.reachable && member.release.is_none());
     for id in unseen.filter(|member| member.peer_address == address).map(|member| member.id) {
-        client.remove_member(id, None).await.map_err(CallError::from)?;
+        client.remove_member(id, None, false).await.map_err(CallError::from)?;
         output.note(&text!(
             "simpul {id} di alamat yang sama tidak pernah menjawab dan dikeluarkan",
             "node {id} at the same address never answered and is removed"
@@ -199,19 +199,19 @@ async fn admit(
         officer_url: request.officer_url.clone(),
         public_url: request.public_url.clone(),
     };
-    client.add_member(&member).await.map_err(CallError::from)?;
+    client.add_member(&member, false).await.map_err(CallError::from)?;
     let authority = authority.certificate_pem();
     let answer = JoinAnswer { id, edge, epoch, peer_certificate, server_certificate, authority };
     let finish = async {
         if request.site.is_some() {
-            client.set_site(id, request.site.clone()).await?;
+            client.set_site(id, request.site.clone(), false).await?;
         }
         client.answer_invitation(invitation, &answer).await
     };
     if let Err(error) = finish.await {
         // Remove the new member, because it cannot start without its certificates. Ignore a failed removal, so that the
         // caller gets the first error.
-        drop(client.remove_member(id, None).await);
+        drop(client.remove_member(id, None, false).await);
         return Err(CallError::from(error).into());
     }
     Ok((id, edge))

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use api_contract::conditions::MemberChange;
 use api_contract::dto::cluster::MemberBody;
 use api_contract::dto::roles::NodeRole;
 use node_client::client::CallError;
@@ -12,7 +13,7 @@ use node_setup::text;
 use serde_json::json;
 
 use super::CHANGE_MAX;
-use super::sites::{SiteRisk, plan_promotion};
+use super::sites::SiteRisk;
 use crate::poller::NodePoller;
 
 /// Longest wait for a learner to become reachable. It is enough for a node that was just started.
@@ -36,7 +37,7 @@ pub(in crate::cli) fn make_voter(
     let client = operator.any(CHANGE_MAX)?;
     block_on(async {
         let member = reachable_member(&client, id).await?;
-        risk.check(&client, output, |members| plan_promotion(members, id)).await?;
+        risk.check(&client, output, MemberChange::Promote(id)).await?;
         let member = MemberBody {
             id,
             incarnation: member.incarnation,
@@ -45,7 +46,7 @@ pub(in crate::cli) fn make_voter(
             officer_url: member.officer_url,
             public_url: member.public_url,
         };
-        client.add_member(&member).await.map_err(CallError::from)?;
+        client.add_member(&member, risk.accept_site_risk).await.map_err(CallError::from)?;
         Ok(())
     })
 }
@@ -59,8 +60,8 @@ pub(super) fn remove(
 ) -> Result<(), Failure> {
     let client = operator.any(CHANGE_MAX)?;
     block_on(async {
-        risk.check(&client, output, |members| members.retain(|member| member.id != id)).await?;
-        Ok(client.remove_member(id, forced_by).await.map_err(CallError::from)?)
+        risk.check(&client, output, MemberChange::Remove(id)).await?;
+        Ok(client.remove_member(id, forced_by, risk.accept_site_risk).await.map_err(CallError::from)?)
     })?;
     output.answer(&json!({"id": id, "removed": true}), || {
         text!(
@@ -90,12 +91,8 @@ pub(super) fn replace(
     let client = operator.any(CHANGE_MAX)?;
     block_on(async {
         reachable_member(&client, new).await?;
-        let exchange = |members: &mut Vec<_>| {
-            plan_promotion(members, new);
-            members.retain(|member| member.id != old);
-        };
-        risk.check(&client, output, exchange).await?;
-        Ok(client.replace_member(old, new).await.map_err(CallError::from)?)
+        risk.check(&client, output, MemberChange::Replace { old, new }).await?;
+        Ok(client.replace_member(old, new, risk.accept_site_risk).await.map_err(CallError::from)?)
     })?;
     output.answer(&json!({"removed": old, "id": new, "role": "voter"}), || {
         text!("simpul {new} menggantikan simpul {old}", "node {new} votes in the place of node {old}")

@@ -1,8 +1,6 @@
 //! `rakit node site` and `prefer`, and the check that a change of members keeps the count safe from the loss of a site.
 
-use api_contract::conditions::Survival;
-use api_contract::dto::cluster::Member;
-use api_contract::dto::roles::NodeRole;
+use api_contract::conditions::MemberChange;
 use clap::Args;
 use node_client::client::CallError;
 use node_client::operator::{Operator, OperatorClient, block_on};
@@ -50,28 +48,22 @@ pub(in crate::cli) struct SiteRisk {
     /// Go on even if the count then does not survive the loss of a site
     /// | Meneruskan walau penghitungan lalu tidak bertahan bila satu lokasi hilang
     #[arg(long)]
-    accept_site_risk: bool,
+    pub(super) accept_site_risk: bool,
 }
 
 impl SiteRisk {
-    /// Refuses a change that lets the loss of one site stop the count, unless the operator accepts the risk.
-    /// The removal of an unreachable voter only gets a warning, so that an outage never blocks its own repair.
+    /// Names the risk of a change, and refuses it where the routes would.
     pub(super) async fn check(
         self,
         client: &OperatorClient,
         output: &Output,
-        change: impl FnOnce(&mut Vec<Member>),
+        change: MemberChange<'_>,
     ) -> Result<(), Failure> {
-        let mut members = client.cluster().await.map_err(CallError::from)?.value.nodes;
-        let survived = Survival::of_layout(&members) == Survival::Survives;
-        let is_lost = |member: &&Member| member.role == NodeRole::Voter && !member.reachable;
-        let lost: Vec<u64> = members.iter().filter(is_lost).map(|member| member.id).collect();
-        change(&mut members);
-        let is_repair = lost.iter().any(|id| members.iter().all(|member| member.id != *id));
-        let Some(risk) = Survival::of_layout(&members).risk() else { return Ok(()) };
-        let risk = risk.text(language());
+        let members = client.cluster().await.map_err(CallError::from)?.value.nodes;
+        let Some(found) = change.risk(&members) else { return Ok(()) };
+        let risk = found.finding.text(language());
         let finding = text!("setelah perubahan ini, {risk}", "after this change, {risk}");
-        if survived && !is_repair && !self.accept_site_risk {
+        if found.needs_consent && !self.accept_site_risk {
             return Err(Failure::precondition(text!(
                 "{finding}; tidak ada yang berubah, --accept-site-risk meneruskannya",
                 "{finding}; nothing was changed, --accept-site-risk goes on"
@@ -82,24 +74,12 @@ impl SiteRisk {
     }
 }
 
-/// Makes `id` a voter in a planned list of members.
-pub(super) fn plan_promotion(members: &mut [Member], id: u64) {
-    for member in members.iter_mut().filter(|member| member.id == id) {
-        member.role = NodeRole::Voter;
-    }
-}
-
 pub(super) fn set(arguments: &SiteArguments, output: &Output) -> Result<(), Failure> {
     let SiteArguments { one: OneNode { id, operator }, site, risk, none: _ } = arguments;
     let client = operator.any(CHANGE_MAX)?;
-    let relocate = |members: &mut Vec<Member>| {
-        for member in members.iter_mut().filter(|member| member.id == *id) {
-            member.site.clone_from(site);
-        }
-    };
     block_on(async {
-        risk.check(&client, output, relocate).await?;
-        Ok(client.set_site(*id, site.clone()).await.map_err(CallError::from)?)
+        risk.check(&client, output, MemberChange::Relocate(*id, site.as_deref())).await?;
+        Ok(client.set_site(*id, site.clone(), risk.accept_site_risk).await.map_err(CallError::from)?)
     })?;
     output.answer(&json!({"id": id, "site": site}), || match site {
         Some(site) => text!("simpul {id} berada di lokasi {site}", "node {id} is at site {site}"),

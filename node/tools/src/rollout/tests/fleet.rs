@@ -185,6 +185,7 @@ impl SimulatedFleet {
             lost_index: self.fenced.filter(|fenced| fenced == id).map(|_| 10),
             site: None,
             round_trip_us: None,
+            unreached: Vec::new(),
             peer_address: String::new(),
             officer_url: String::new(),
             public_url: String::new(),
