@@ -16,7 +16,7 @@ async fn keeps_the_contract(settings: Vec<(String, String)>) {
     // Large enough for a multipart upload with two parts.
     let large = world.named_document(1, large_pdf(9_000_000)).await;
     let first = world.back_up().await.expect_code(0);
-    assert!(first.json()["photos"] == 1 && !first.stderr.contains("in no backup"), "{first:?}");
+    assert_eq!(first.json()["photos"], 1, "{first:?}");
 
     world.attachments(&["move", "--to", "bucket"]).await.expect_code(0);
     let photos = [large, world.named_photo(0).await];
@@ -26,11 +26,11 @@ async fn keeps_the_contract(settings: Vec<(String, String)>) {
     world.attachments(&["lost"]).await.expect_code(0);
 
     let second = world.back_up().await.expect_code(0);
-    assert!(second.stderr.contains("the photos in s3://foto/2029 are in no backup"), "{second:?}");
+    assert_eq!(second.json()["photos"], 1, "the new photo, which only the bucket has: {second:?}");
     let pruned = world.prune().await.expect_code(0).json();
     assert_eq!(pruned["removed"], json!([first.json()["backup"]]));
     let verified = world.verify().await.expect_code(0).json();
-    assert!(verified["forms"] == 2 && verified["photos"] == 1, "{verified}");
+    assert!(verified["forms"] == 2 && verified["photos"] == 2, "{verified}");
 
     let site = world.cluster.folder().join("situs");
     let publish = ["publish", "--upload", "s3://foto/situs", "--public", &node.public, "--dir", text(&site)];

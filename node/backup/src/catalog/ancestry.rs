@@ -144,7 +144,12 @@ impl Standing {
             let named = taken_over.contains(&history.id).then_some(Succession { through, kept: None });
             if let Some(succession) = found.or(named) {
                 successions.insert(history.id, succession);
-                inherited.extend(history.succeeds.iter().flatten().filter(|(id, _)| **id != own));
+                // The cluster has of that history's predecessors no more than it has of the history itself.
+                let earlier = history.succeeds.iter().flatten().filter(|(id, _)| **id != own);
+                inherited.extend(earlier.map(|(id, earlier)| {
+                    let kept = earlier.kept.zip(succession.kept).map(|(one, other)| one.min(other));
+                    (*id, Succession { kept, ..*earlier })
+                }));
             }
         }
         for (id, succession) in inherited {

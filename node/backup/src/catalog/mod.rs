@@ -146,7 +146,14 @@ impl Catalog {
                 )),
             }
         };
-        self.earlier(history).filter_map(warning).collect()
+        // The only head comes after all others, also after one that only another of them is known to succeed.
+        let is_only_head = matches!(self.heads()[..], [head] if head.id == history.id);
+        let unproved = is_only_head.then_some(Succession { through: 0, kept: None });
+        let others = self.all().filter(|other| other.id != history.id);
+        others
+            .filter_map(|other| Some((other, history.succession(other).or(unproved)?)))
+            .filter_map(warning)
+            .collect()
     }
 
     /// Says why a restore needs a choice. `None` if it needs none.
