@@ -1,6 +1,6 @@
 //! Bulk certification: the user selects the forms of a region to certify, by default among those whose readings agree.
 //!
-//! Each form is certified by a separate API call with its own idempotency key, at the revision that the page showed. A
+//! Each form is certified by a separate API call with its own idempotency key, in the state that the page showed. A
 //! form that has changed since then is refused and listed; the others are certified.
 
 use api_contract::dto::forms::{FormEntry, Forms};
@@ -15,9 +15,9 @@ use super::form::{Target, take_step};
 use super::frame::Frame;
 use super::places::Place;
 use super::session::FormPost;
-use super::steps;
 use super::urls::{self, escaped, parameter};
 use super::visitor::Visitor;
+use super::{shown, steps};
 
 /// Forms per page, which is also the limit of one bulk certification.
 const PAGE: usize = 100;
@@ -54,7 +54,8 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
                 forms.push(form);
             }
         }
-        let mut blocks = vec![selection_form(&visitor, &contests, &place, &forms)];
+        let mut blocks =
+            vec![selection_form(&visitor, &contests, &place, &forms, answer.index.unwrap_or_default())];
         if state == "reported" && !forms.is_empty() {
             let text = "Pemeriksa belum membaca formulir ini. Tunggu bacaannya, atau cocokkan sendiri angkanya dahulu.";
             blocks.insert(0, Block::warning(text));
@@ -73,7 +74,13 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
 }
 
 /// Builds the checkbox list for bulk certification. It includes only the forms that the account can certify.
-fn selection_form(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[FormEntry]) -> Block {
+fn selection_form(
+    visitor: &Visitor,
+    contests: &Menu,
+    place: &Place,
+    forms: &[FormEntry],
+    index: u64,
+) -> Block {
     let (contest, region) = (&contests.chosen, &place.code);
     let is_ready = |form: &&FormEntry| {
         let levels = steps::levels(visitor, form.certified_level.as_deref());
@@ -103,9 +110,10 @@ fn selection_form(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[Fo
     let fields = vec![
         Field::hidden("pemilihan", contest),
         Field::hidden("wilayah", region),
+        shown::field(index),
         Field::choice("tingkat", "Tingkat pengesahan", &steps::levels(visitor, None), ""),
         Field::new("alasan", "Dasar pengesahan", Kind::Text)
-            .with_hint("misalnya nomor berita acara rapat pleno"),
+            .with_hint("misalnya nomor berita acara rapat pleno; bisa dibaca umum"),
     ];
     let form = Form::post("/meja/sahkan", "Sahkan yang dipilih", fields);
     Block::Form(Form { table: Some(table), is_dangerous: true, ..form })

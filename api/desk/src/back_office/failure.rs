@@ -64,6 +64,14 @@ impl Failure {
         Self::new(Code::BadRequest, "Isian tidak dapat dibaca. Buka halamannya lagi, lalu isi ulang.")
     }
 
+    /// A form is no longer as its page showed it.
+    pub(super) fn changed() -> Self {
+        Self::new(
+            Code::InvalidState,
+            "Formulir ini berubah sesudah halamannya dibuka, jadi tidak ada yang disimpan. Lihat keadaannya sekarang, lalu ulangi.",
+        )
+    }
+
     /// A field has an invalid value.
     pub(super) fn bad_request(detail: &str) -> Self {
         Self::new(Code::BadRequest, detail)
@@ -96,6 +104,8 @@ impl Failure {
     /// Converts an API error for a user who is not signed in.
     pub(super) fn from_api(error: ClientError) -> Self {
         match error {
+            // The API's advice is for the officer who has a correction to send.
+            ClientError::Refused(_) if error.code() == Some("stale-revision") => Self::changed(),
             ClientError::Refused(problem) => {
                 let places = problem.extra.errors.unwrap_or_default();
                 let pointers = places.iter().map(|place| place.pointer.clone()).collect();

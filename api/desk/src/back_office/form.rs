@@ -1,6 +1,6 @@
 //! The back office page of one form: its counts, flags, photos and history, and the actions that the account may take.
 //!
-//! An action applies to the revision that the page shows, and uses the idempotency key embedded in the page.
+//! An action applies to the state that the page shows, and uses the idempotency key embedded in the page.
 
 use api_contract::client::{Call, ClientError};
 use api_contract::dto::contests::Contest;
@@ -22,12 +22,12 @@ use tower::ServiceExt as _;
 use super::blocks::{Block, Row, Section, Side, Table, columns};
 use super::failure::Failure;
 use super::form_details::{FormDetails, is_unread, load, photos};
-use super::paper;
 use super::session::FormPost;
 use super::state::BackOffice;
 use super::steps::Rights;
 use super::urls::escaped;
 use super::visitor::Visitor;
+use super::{paper, shown};
 
 /// Maximum number of history events shown. The API has the older ones.
 const HISTORY_MAX: usize = 50;
@@ -167,6 +167,8 @@ pub(super) async fn take_step(
     target: Target<'_>,
     key: uuid::Uuid,
 ) -> Result<(), Failure> {
+    shown::check(&posted.visitor, (target.contest, target.station), (shown::index(posted)?, key), |_| true)
+        .await?;
     let level = Some(posted.text("tingkat").to_owned()).filter(|level| !level.is_empty());
     let body = StepBody { reason: posted.text("alasan").to_owned(), level };
     let path = format!("/api/v1/tallies/{}/{}/{step}", escaped(target.contest), escaped(target.station));

@@ -31,6 +31,7 @@ mod reading;
 mod recap;
 mod resubmit;
 mod session;
+mod shown;
 mod sign_in;
 mod sms_codes;
 mod state;

@@ -21,7 +21,7 @@ use super::form_details::{FormDetails, load};
 use super::frame::{self, Notice};
 use super::session::FormPost;
 use super::visitor::Visitor;
-use super::{paper, sums};
+use super::{paper, shown, sums};
 
 const KINDS: [CountKind; 5] = [
     CountKind::Revote,
@@ -38,6 +38,7 @@ const CONFIRMATION: &str = "yakin";
 struct Attempt {
     key: uuid::Uuid,
     revision: u32,
+    index: u64,
     /// Whether the page was first opened during a rehearsal. If so, the typed form must never enter the real count.
     is_rehearsal: bool,
     faults: Vec<(String, String)>,
@@ -63,6 +64,7 @@ pub(super) async fn page(
     let attempt = Attempt {
         key: uuid::Uuid::new_v4(),
         revision: tally.revision,
+        index: shown::index_of(tally),
         is_rehearsal: tally.rehearsal,
         faults: Vec::new(),
         confirmation: None,
@@ -81,6 +83,7 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
     kinds.extend(tally.count_kind.as_ref().map(|_| (CountKind::Unmarked.name(), "Reguler: tanda dicabut")));
     let mut fields = vec![
         Field::hidden("revisi", attempt.revision.to_string()),
+        shown::field(attempt.index),
         Field::choice("jenis", "Jenis", &kinds, &typed("jenis")),
         Field::new("alasan", "Alasan", Kind::Lines).with_value(typed("alasan")).with_hint("Bisa dibaca umum"),
     ];
@@ -146,12 +149,19 @@ pub(super) async fn send(
         0 => call.with_header("if-none-match", "*")?,
         _ => call.with_header("if-match", &format!("\"{revision}\""))?,
     };
-    let Err(error) = posted.visitor.client.call::<Value>(&call).await else {
-        return Ok(Redirect::to(&format!("/meja/formulir/{place}?pesan=disimpan")).into_response());
+    let (index, names) =
+        (shown::index(&posted)?, (details.contest.id.as_str(), details.station.code.as_str()));
+    let (failure, confirmation) = match shown::check(&posted.visitor, names, (index, key), |_| true).await {
+        Err(failure) => (failure, None),
+        Ok(()) => {
+            let Err(error) = posted.visitor.client.call::<Value>(&call).await else {
+                return Ok(Redirect::to(&format!("/meja/formulir/{place}?pesan=disimpan")).into_response());
+            };
+            let rules = Some(to_confirm(&error)).filter(|rules| !rules.is_empty());
+            let confirmation = rules.map(|rules| format!("{digest} {}", rules.join(" ")));
+            (Failure::from(error), confirmation)
+        }
     };
-    let rules = Some(to_confirm(&error)).filter(|rules| !rules.is_empty());
-    let confirmation = rules.map(|rules| format!("{digest} {}", rules.join(" ")));
-    let failure = Failure::from(error);
     if failure.needs_sign_in {
         return Err(failure);
     }
@@ -161,10 +171,10 @@ pub(super) async fn send(
     // If the outcome is unknown, the retry must repeat the same request.
     let attempt = if failure.is_outcome_unknown {
         let confirmation = (!confirmed.is_empty()).then(|| typed(CONFIRMATION));
-        Attempt { key, revision, is_rehearsal, faults, confirmation }
+        Attempt { key, revision, index, is_rehearsal, faults, confirmation }
     } else {
         let (key, revision) = (uuid::Uuid::new_v4(), details.tally.revision);
-        Attempt { key, revision, is_rehearsal, faults, confirmation }
+        Attempt { key, revision, index: shown::index_of(&details.tally), is_rehearsal, faults, confirmation }
     };
     Ok((failure.status, render(details, attempt, typed)).into_response())
 }

@@ -4,6 +4,7 @@
 
 use api_contract::client::Call;
 use api_contract::dto::forms::{FormEntry, Forms};
+use api_contract::dto::stations::HistoryEntry;
 use api_contract::dto::steps::Reviewed;
 use axum::extract::Path;
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -21,7 +22,7 @@ use super::session::FormPost;
 use super::steps::Rights;
 use super::urls::{escaped, parameter};
 use super::visitor::Visitor;
-use super::{paper, sums};
+use super::{paper, shown, sums};
 
 /// Maximum list pages that are scanned for the next form.
 const LIST_PAGES_MAX: usize = 8;
@@ -45,7 +46,8 @@ pub(super) async fn page(
         return Ok(Redirect::to(&address).into_response());
     }
     let (key, revision) = (uuid::Uuid::new_v4(), details.tally.revision);
-    let attempt = Attempt { key, revision, notice: None, faults: Vec::new(), confirmation: None };
+    let index = shown::index_of(&details.tally);
+    let attempt = Attempt { key, revision, index, notice: None, faults: Vec::new(), confirmation: None };
     Ok(render(details, attempt, |_| String::new()))
 }
 
@@ -54,6 +56,7 @@ struct Attempt {
     /// Idempotency key: a reading resubmitted with the same key and revision is stored once.
     key: uuid::Uuid,
     revision: u32,
+    index: u64,
     notice: Option<String>,
     /// The validation errors. Each is the JSON pointer of a box or section, with its message.
     faults: Vec<(String, String)>,
@@ -62,9 +65,9 @@ struct Attempt {
 
 fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String) -> Response {
     let FormDetails { contest, station, tally, mut frame } = details;
-    let Attempt { key, revision, notice, faults, confirmation } = attempt;
+    let Attempt { key, revision, index, notice, faults, confirmation } = attempt;
     let address = format!("/meja/formulir/{}/{}", contest.id, station.code);
-    let hidden = vec![Field::hidden("revisi", revision.to_string())];
+    let hidden = vec![Field::hidden("revisi", revision.to_string()), shown::field(index)];
     let mut form = Form::with_key(key, format!("{address}/baca"), "Kirim bacaan", hidden);
     form.sums = serde_json::to_string(&sums::of(&contest)).unwrap_or_default();
     form.groups.extend(paper::groups(&contest, typed));
@@ -116,7 +119,8 @@ pub(super) async fn send(
     let key = posted.key()?;
     let faults = sums::faults(&sums::of(&details.contest), typed);
     let confirmation = (!faults.is_empty()).then(|| confirmation(&form));
-    let mut attempt = Attempt { key, revision, notice: None, faults, confirmation };
+    let index = shown::index(&posted)?;
+    let mut attempt = Attempt { key, revision, index, notice: None, faults, confirmation };
     if attempt.confirmation.as_ref().is_some_and(|field| field.value != posted.text(CONFIRMATION)) {
         let text = "Belum dikirim: ada jumlah yang tidak cocok. Periksa kotak yang ditandai. Kalau memang begitu di \
                     formulir, centang pernyataan di bawah lalu kirim lagi.";
@@ -128,17 +132,30 @@ pub(super) async fn send(
         .with_json(&serde_json::json!({ "form": form }))?
         .with_key(key)?
         .with_header("if-match", &format!("\"{revision}\""))?;
-    let failure = match posted.visitor.client.call::<Reviewed>(&call).await {
-        Ok(answer) => {
-            return Ok(redirect_after_reading(&posted.visitor, &details, revision, &answer.value).await);
+    let send = async {
+        // Another reading or a hold leaves the paper as it is.
+        let is_new_paper = |event: &HistoryEntry| event.kind == "report";
+        shown::check(
+            &posted.visitor,
+            (&details.contest.id, &details.station.code),
+            (index, key),
+            is_new_paper,
+        )
+        .await?;
+        Ok::<_, Failure>(posted.visitor.client.call::<Reviewed>(&call).await?.value)
+    };
+    let failure = match send.await {
+        Ok(reviewed) => {
+            return Ok(redirect_after_reading(&posted.visitor, &details, revision, &reviewed).await);
         }
-        Err(error) => Failure::from(error),
+        Err(failure) => failure,
     };
     if failure.needs_sign_in {
         return Err(failure);
     }
     if !failure.is_outcome_unknown {
         (attempt.key, attempt.revision) = (uuid::Uuid::new_v4(), details.tally.revision);
+        attempt.index = shown::index_of(&details.tally);
     }
     let mut faults = paper::box_faults(&failure, typed);
     let text = if faults.is_empty() {

@@ -11,6 +11,7 @@ use tally::rules::{PHOTOS_FOLLOW, Severity};
 use super::blocks::{Block, Field, Form, Kind, Link};
 use super::failure::Failure;
 use super::places::region_of;
+use super::shown;
 use super::visitor::Visitor;
 
 /// The region levels at which the account can certify a form, with their labels. The account's own level is first.
@@ -118,7 +119,11 @@ impl Rights {
             let mut fields = vec![
                 Field::hidden("langkah", step),
                 Field::hidden("revisi", tally.revision.to_string()),
-                Field { id_suffix: step, ..Field::new("alasan", "Alasan", Kind::Lines) },
+                shown::field(shown::index_of(tally)),
+                Field {
+                    id_suffix: step,
+                    ..Field::new("alasan", "Alasan", Kind::Lines).with_hint("Bisa dibaca umum")
+                },
             ];
             fields.extend(extra);
             let form = Form::post(format!("{address}/langkah"), button, fields);

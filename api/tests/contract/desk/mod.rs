@@ -7,6 +7,7 @@ mod offers;
 mod people;
 mod resends;
 mod sms;
+mod stale;
 mod work;
 
 use browser::Browser;
