@@ -122,7 +122,8 @@ fn check_plain(
     let (key, expected) =
         (precheck::key(&parts.headers).ok()?, precheck::precondition(&parts.headers).ok()??);
     let target =
-        target(state.ports().queries.local().ok()?.as_ref(), names, caller.account.id, Role::reports).ok()?;
+        target(state.ports().queries.local().ok()?.as_ref(), names, caller.account.id, Role::enters_forms)
+            .ok()?;
     let (submission, canonical) = PlainBody::of_put(bytes)?.read(&target.contest)?;
     let fingerprint =
         precheck::fingerprint_of_text(parts.method.as_str(), parts.uri.path(), Some(expected), &canonical);
@@ -138,7 +139,7 @@ async fn check(
     let (target, submission) = precheck::check_state(state, |view| {
         let known = contest_named(view, contest).ok();
         let submission = submission::TallyBody::parse(&write.body, known.as_deref())?;
-        let target = target(view, (contest, station), caller.account.id, Role::reports)?;
+        let target = target(view, (contest, station), caller.account.id, Role::enters_forms)?;
         Ok((target, submission))
     })
     .await?;
@@ -157,7 +158,7 @@ pub(super) async fn put(
 ) -> Result<Response, Problem> {
     let names = (contest.as_str(), station.as_str());
     let address = client_address(request.extensions());
-    precheck::role(&state, &caller, Role::reports).await?;
+    precheck::role(&state, &caller, Role::enters_forms).await?;
     let (parts, body) = request.into_parts();
     let bytes = precheck::bytes(&parts, body, JSON_BYTES_MAX).await?;
     let plain = check_plain(&state, &caller, names, &parts, &bytes);

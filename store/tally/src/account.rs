@@ -31,6 +31,8 @@ pub enum Role {
 pub const SMS_LEVEL: u32 = 8;
 /// From this feature level on, the entry app's SMS secret is derived from [`Account::sms_key`].
 pub const SMS_KEY_LEVEL: u32 = 9;
+/// From this feature level on, a certifier may enter and correct forms.
+pub const CERTIFIER_FORMS_LEVEL: u32 = 11;
 
 impl Role {
     /// All roles, in the order of their stored numbers.
@@ -90,6 +92,11 @@ impl Role {
     /// Whether the role may report and correct forms.
     pub const fn reports(self) -> bool {
         matches!(self, Self::SuperAdmin | Self::Officer)
+    }
+
+    /// Like [`Self::reports`], with the certifiers, who may do so from [`CERTIFIER_FORMS_LEVEL`] on.
+    pub const fn enters_forms(self) -> bool {
+        self.reports() || self.certifies()
     }
 
     /// Whether the role may hold, release, certify and approve forms.

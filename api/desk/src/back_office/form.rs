@@ -123,7 +123,7 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
         };
         blocks.push(Block::Warning(format!(
             "Dua bacaan tidak sesuai pada{place}. Kedua angkanya ada di tabel di bawah. Berikutnya: pemeriksa lain \
-             membaca formulir ini, atau petugas mengoreksinya."
+             membaca formulir ini, atau petugas atau pengesah mengoreksinya."
         )));
     }
     for flag in &tally.flags {

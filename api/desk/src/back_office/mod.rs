@@ -74,6 +74,7 @@ pub fn router(
         .route("/meja/formulir/{contest}/{station}/baca", get(reading::page).post(reading::send))
         .route("/meja/formulir/{contest}/{station}/berikut", get(reading::next))
         .route("/meja/formulir/{contest}/{station}/ulang", get(new_count::page).post(new_count::send))
+        .route("/meja/formulir/{contest}/{station}/koreksi", get(new_count::page).post(new_count::send))
         .route("/meja/lampiran/{sha256}", get(form::attachment))
         .route("/meja/sahkan", get(certify::page).post(certify::send))
         .route("/meja/laporan", get(complaints::list))

@@ -1,10 +1,11 @@
-//! The page for entering the results of an irregular count, such as a revote or a recount. It can also make a form
-//! regular again if the form was marked as irregular by mistake.
+//! The pages on which a form is typed: `koreksi` corrects a form or enters a missing one, and `ulang` takes an irregular
+//! count, such as a revote, or takes back that mark.
 //!
-//! Invariant: the boxes start empty, because an irregular count has a new paper form. After an error the page keeps
+//! Invariant: the boxes of an irregular count start empty, because it has a new paper form. After an error the page keeps
 //! what was typed.
 
 use api_contract::client::{Call, ClientError};
+use api_contract::dto::form::Form as StoredForm;
 use api_contract::words;
 use axum::extract::Path;
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -15,9 +16,9 @@ use tally::ids::hex;
 use tally::rules::PHOTOS_FOLLOW;
 use tally::station::CountKind;
 
-use super::blocks::{Block, Field, Form, Group, Kind, Section};
+use super::blocks::{Block, Field, Form, Group, Kind, Section, Side};
 use super::failure::Failure;
-use super::form_details::{FormDetails, load};
+use super::form_details::{FormDetails, load, photos};
 use super::frame::{self, Notice};
 use super::session::FormPost;
 use super::visitor::Visitor;
@@ -45,12 +46,16 @@ struct Attempt {
     confirmation: Option<String>,
 }
 
-/// `GET /meja/formulir/{contest}/{station}/ulang`.
+fn is_correction(visitor: &Visitor) -> bool {
+    visitor.here.ends_with("/koreksi")
+}
+
+/// `GET /meja/formulir/{contest}/{station}/koreksi` and `ulang`.
 pub(super) async fn page(
     Path((contest, station)): Path<(String, String)>,
     visitor: Visitor,
 ) -> Result<Response, Failure> {
-    if !visitor.is(&["officer", "super_admin"]) {
+    if !visitor.is(&["officer", "certifier", "super_admin"]) {
         return Err(Failure::forbidden());
     }
     let details = load(&visitor, &contest, &station).await?;
@@ -60,7 +65,8 @@ pub(super) async fn page(
         let address = format!("/meja/formulir/{}/{}", tally.contest, tally.station);
         return Ok(Redirect::to(&address).into_response());
     }
-    let stored = if unmarks { json!(tally.form) } else { Value::Null };
+    let stored = tally.form.as_ref().filter(|_| unmarks || is_correction(&visitor));
+    let stored = stored.map_or(Value::Null, StoredForm::by_box);
     let attempt = Attempt {
         key: uuid::Uuid::new_v4(),
         revision: tally.revision,
@@ -69,7 +75,7 @@ pub(super) async fn page(
         faults: Vec::new(),
         confirmation: None,
     };
-    Ok(render(details, attempt, |name| match name {
+    Ok(render(&visitor, details, attempt, |name| match name {
         "jenis" => kind.to_owned(),
         pointer => {
             stored.pointer(pointer).and_then(Value::as_u64).map(|count| count.to_string()).unwrap_or_default()
@@ -77,18 +83,26 @@ pub(super) async fn page(
     }))
 }
 
-fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String) -> Response {
+fn render(
+    visitor: &Visitor,
+    details: FormDetails,
+    attempt: Attempt,
+    typed: impl Fn(&str) -> String,
+) -> Response {
     let FormDetails { contest, station, tally, frame } = details;
     let mut kinds = KINDS.map(|kind| (kind.name(), words::count_kind(kind))).to_vec();
     kinds.extend(tally.count_kind.as_ref().map(|_| (CountKind::Unmarked.name(), "Reguler: tanda dicabut")));
     let mut fields = vec![
         Field::hidden("revisi", attempt.revision.to_string()),
         shown::field(attempt.index),
-        Field::choice("jenis", "Jenis", &kinds, &typed("jenis")),
         Field::new("alasan", "Alasan", Kind::Lines).with_value(typed("alasan")).with_hint("Bisa dibaca umum"),
     ];
+    if !is_correction(visitor) {
+        fields.insert(0, Field::choice("jenis", "Jenis", &kinds, &typed("jenis")));
+    }
     fields.extend(attempt.is_rehearsal.then(|| Field::hidden("latihan", "ya")));
-    let address = format!("/meja/formulir/{}/{}/ulang", contest.id, station.code);
+    let page = if is_correction(visitor) { "koreksi" } else { "ulang" };
+    let address = format!("/meja/formulir/{}/{}/{page}", contest.id, station.code);
     let mut form = Form::with_key(attempt.key, address, "Simpan formulir", fields);
     form.sums = serde_json::to_string(&sums::of(&contest)).unwrap_or_default();
     form.groups.extend(paper::groups(&contest, typed));
@@ -98,22 +112,56 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
         let field = Field::new(CONFIRMATION, label, Kind::Check).optional().with_value(value);
         Group { heading: String::new(), fields: vec![field] }
     }));
-    let text =
-        "Formulir ini menggantikan semua angka sebelumnya dari TPS ini. Isi seperti tertulis di kertas.";
+    let (title, text) = match (is_correction(visitor), tally.form.is_some()) {
+        (true, true) => {
+            ("Koreksi", "Ubah hanya kotak yang berbeda dari kertas. Foto dan angka lama tetap tersimpan.")
+        }
+        (true, false) => ("Formulir yang belum masuk", "Isi seperti tertulis di kertas."),
+        (false, _) => (
+            "Pemungutan ulang atau susulan",
+            "Formulir ini menggantikan semua angka sebelumnya dari TPS ini. Isi seperti tertulis di kertas.",
+        ),
+    };
     let warning = if attempt.is_rehearsal {
         Some("Selama latihan, formulir ini ditandai sebagai latihan, bukan menurut jenisnya.")
+    } else if tally.state == "certified" && visitor.is(&["certifier"]) {
+        Some(
+            "Formulir ini sudah disahkan. Sesudah diubah, formulir perlu disetujui orang kedua dan disahkan lagi.",
+        )
     } else {
         (tally.state == "certified")
             .then_some("Formulir lama sudah disahkan. Pengesah harus menahannya lebih dahulu.")
     };
-    let mut blocks = vec![Block::text(text)];
+    let role = visitor.role_label(&visitor.account.role);
+    let mut blocks = vec![Block::Text(format!("{text} Riwayatnya menyebut {role} sebagai pengisi."))];
     blocks.extend(warning.map(Block::warning));
-    let photos =
+    let note =
         "Halaman ini tidak menerima foto. Formulir yang dikonfirmasi menunggu fotonya dari aplikasi entri.";
-    blocks.extend(contest.photo_required.then(|| Block::text(photos)));
+    blocks.extend(contest.photo_required.then(|| Block::text(note)));
     blocks.push(Block::Form(form));
-    let heading = format!("Pemungutan ulang atau susulan: {}", frame.title);
-    frame::page_with_script(frame, &heading, vec![Section::new("", blocks)])
+    let mut sections = vec![Section::new("", blocks)];
+    if is_correction(visitor) && !tally.attachments.is_empty() {
+        sections[0].side = Some(Side::Numbers);
+        sections.insert(0, Section::new("Foto formulir", photos(&tally)).on(Side::Photo));
+    }
+    let heading = format!("{title}: {}", frame.title);
+    frame::page_with_script(frame, &heading, sections)
+}
+
+/// An imported form may have a total without men and women. It stays so while only that box is filled.
+fn keep_lone_totals(form: &mut Value, stored: &StoredForm) {
+    let shown = stored.by_box();
+    for (part, lone, pointer) in
+        [("registered", "registered_total", "/total"), ("turnout", "turnout_total", "/total/total")]
+    {
+        let (Some(total), mut alone) = (form[part].pointer(pointer).cloned(), shown[part].clone()) else {
+            continue;
+        };
+        alone.pointer_mut(pointer).into_iter().for_each(|place| place.clone_from(&total));
+        if !shown[lone].is_null() && form[part] == alone {
+            (form[part], form[lone]) = (Value::Null, total);
+        }
+    }
 }
 
 /// Returns the violated rules that the user must confirm, as listed in the API's refusal.
@@ -123,14 +171,15 @@ fn to_confirm(error: &ClientError) -> Vec<&str> {
     flags.filter(|flag| flag.severity == "confirm").map(|flag| flag.rule.as_str()).collect()
 }
 
-/// `POST /meja/formulir/{contest}/{station}/ulang`.
+/// `POST /meja/formulir/{contest}/{station}/koreksi` and `ulang`.
 pub(super) async fn send(
     Path((contest, station)): Path<(String, String)>,
     posted: FormPost,
 ) -> Result<Response, Failure> {
     let mut details = load(&posted.visitor, &contest, &station).await?;
     let typed = |name: &str| posted.text(name).to_owned();
-    let form = paper::filled(&details.contest, typed);
+    let mut form = paper::filled(&details.contest, typed);
+    details.tally.form.iter().for_each(|stored| keep_lone_totals(&mut form, stored));
     let revision = posted.revision()?;
     let (key, is_rehearsal) = (posted.key()?, !posted.text("latihan").is_empty());
     let digest = hex(&Sha256::digest(form.to_string()));
@@ -141,8 +190,10 @@ pub(super) async fn send(
         confirm.push(PHOTOS_FOLLOW.to_string());
     }
     let kind = if is_rehearsal { CountKind::Rehearsal.name() } else { posted.text("jenis") };
-    let body =
-        json!({ "form": form, "confirm": confirm, "reason": posted.text("alasan"), "count_kind": kind });
+    let mut body = json!({ "form": form, "confirm": confirm, "reason": posted.text("alasan") });
+    if is_rehearsal || !is_correction(&posted.visitor) {
+        body["count_kind"] = kind.into();
+    }
     let place = format!("{}/{}", details.contest.id, details.station.code);
     let call = Call::new(Method::PUT, format!("/api/v1/tallies/{place}")).with_json(&body)?.with_key(key)?;
     let call = match revision {
@@ -151,17 +202,17 @@ pub(super) async fn send(
     };
     let (index, names) =
         (shown::index(&posted)?, (details.contest.id.as_str(), details.station.code.as_str()));
-    let (failure, confirmation) = match shown::check(&posted.visitor, names, (index, key), |_| true).await {
-        Err(failure) => (failure, None),
-        Ok(()) => {
+    let (failure, confirmation) =
+        if let Err(failure) = shown::check(&posted.visitor, names, (index, key), |_| true).await {
+            (failure, None)
+        } else {
             let Err(error) = posted.visitor.client.call::<Value>(&call).await else {
                 return Ok(Redirect::to(&format!("/meja/formulir/{place}?pesan=disimpan")).into_response());
             };
             let rules = Some(to_confirm(&error)).filter(|rules| !rules.is_empty());
             let confirmation = rules.map(|rules| format!("{digest} {}", rules.join(" ")));
             (Failure::from(error), confirmation)
-        }
-    };
+        };
     if failure.needs_sign_in {
         return Err(failure);
     }
@@ -176,5 +227,5 @@ pub(super) async fn send(
         let (key, revision) = (uuid::Uuid::new_v4(), details.tally.revision);
         Attempt { key, revision, index: shown::index_of(&details.tally), is_rehearsal, faults, confirmation }
     };
-    Ok((failure.status, render(details, attempt, typed)).into_response())
+    Ok((failure.status, render(&posted.visitor, details, attempt, typed)).into_response())
 }

@@ -80,7 +80,7 @@ impl Rights {
     fn certification_note(&self, tally: &TallyPage) -> Option<&'static str> {
         Some(match tally.state.as_str() {
             "held" => "Formulir yang ditahan belum dapat disahkan. Cabut penahanannya dahulu.",
-            "disputed" => "Formulir ini dapat disahkan setelah bacaan ketiga atau koreksi petugas.",
+            "disputed" => "Formulir ini dapat disahkan setelah bacaan ketiga atau koreksi.",
             _ if tally.approval_pending => {
                 "Formulir ini dapat disahkan setelah orang kedua menyetujui koreksinya."
             }
@@ -95,9 +95,15 @@ impl Rights {
     pub(super) fn steps(&self, visitor: &Visitor, tally: &TallyPage) -> Vec<Block> {
         let address = format!("/meja/formulir/{}/{}", tally.contest, tally.station);
         let mut blocks = Vec::new();
-        if visitor.is(&["officer", "super_admin"]) {
-            let mut links =
-                vec![Link::new(format!("{address}/ulang"), "Isi hasil pemungutan ulang atau susulan")];
+        // A certifier cannot take back the certification of a higher level.
+        let is_above = tally.certified_level.as_deref().is_some_and(|certified| {
+            visitor.is(&["certifier"]) && levels(visitor, None).iter().all(|(level, _)| *level != certified)
+        });
+        if visitor.is(&["officer", "certifier", "super_admin"]) && !is_above {
+            let label = if tally.form.is_some() { "Koreksi angka" } else { "Isi formulir" };
+            let correction = Link::new(format!("{address}/koreksi"), label);
+            let mut links = Vec::from_iter((!visitor.is(&["officer"])).then_some(correction));
+            links.push(Link::new(format!("{address}/ulang"), "Isi hasil pemungutan ulang atau susulan"));
             let unmark = Link::new(format!("{address}/ulang?jenis=unmarked"), "Cabut tanda yang keliru");
             links.extend(tally.count_kind.as_ref().map(|_| unmark));
             blocks.push(Block::Links(links));

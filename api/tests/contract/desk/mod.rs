@@ -3,6 +3,7 @@
 
 mod browser;
 mod complaints;
+mod corrections;
 mod offers;
 mod people;
 mod resends;

@@ -11,7 +11,7 @@ use crate::world::{Reply, SECOND, STATION, World, form, misread, tally};
 const READING: &str = "/meja/formulir/ppwp/3175091001087/baca";
 
 /// Converts a tally form to HTML input fields, one for each box. A field's name is the JSON pointer of its box.
-fn boxes(form: &Value) -> Vec<(String, String)> {
+pub(super) fn boxes(form: &Value) -> Vec<(String, String)> {
     fn walk(value: &Value, pointer: &str, found: &mut Vec<(String, String)>) {
         match value {
             Value::Object(object) => {

@@ -71,7 +71,7 @@ pub(super) fn accept(
         && (submission.confirm.contains(PHOTOS_FOLLOW) || before.is_some_and(Tally::awaits_photos));
     check_confirmations(found.contest, submission, &flags, photos_follow)?;
     flags.extend(photos_follow.then(photos_follow_flag));
-    check_reason(found.contest, before, submission)?;
+    check_reason(found.contest, by, before, submission)?;
     let remarks = Remarks {
         confirm: submission.confirm,
         reason: submission.reason.clone(),
@@ -215,10 +215,15 @@ pub(super) fn attachment_elsewhere(
 }
 
 /// Refuses a correction without a reason, where one is required.
-fn check_reason(contest: &Contest, before: Option<&Tally>, submission: &Submission) -> Result<(), Refusal> {
+fn check_reason(
+    contest: &Contest,
+    by: &Account,
+    before: Option<&Tally>,
+    submission: &Submission,
+) -> Result<(), Refusal> {
     let required = contest.reason_required || before.is_some_and(|before| before.certified.is_some());
     let given = submission.reason.as_deref().is_some_and(|reason| !reason.trim().is_empty());
-    if before.is_none() || !required || given {
+    if given || (by.role != Role::Certifier && (before.is_none() || !required)) {
         return Ok(());
     }
     Err(Refusal::ConfirmationRequired { flags: Vec::new(), reason_missing: true, photo_missing: false })

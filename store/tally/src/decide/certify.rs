@@ -49,7 +49,7 @@ pub(super) fn decide(
 
 /// The region level to certify at: `requested`, or by default the level of the caller's scope. A caller cannot certify
 /// above their scope. The lowest level is the district.
-fn level_of(by: &Account, requested: Option<Level>) -> Result<Level, Refusal> {
+pub(super) fn level_of(by: &Account, requested: Option<Level>) -> Result<Level, Refusal> {
     let own = match by.scope {
         Scope::Region(region) => region.level().min(Level::District),
         Scope::Station(_) => Level::District,

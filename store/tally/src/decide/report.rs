@@ -1,6 +1,5 @@
 //! Decides the `Report` command, which submits the first form of a station.
 
-use crate::account::Role;
 use crate::outcome::Refusal;
 use crate::station::Submission;
 
@@ -18,7 +17,7 @@ pub(super) fn decide(
     submission: &Submission,
 ) -> CommandResult {
     let found = find(case, target)?;
-    let by = caller.station_step(Role::reports, target.station)?;
+    let by = caller.enters_form(case.ledger.level, target.station)?;
     if let Some(tally) = case.rows.tally(target.contest, target.station)? {
         let current_revision = tally.revision;
         let digest = Some(tally.digest);

@@ -1,7 +1,7 @@
 //! Authenticates and authorises a command's caller (R02). Uses the stored accounts and sessions as they are when the
 //! entry is applied, and checks expiry against log time.
 
-use crate::account::{Account, Role, Scope, Session};
+use crate::account::{Account, CERTIFIER_FORMS_LEVEL, Role, Scope, Session};
 use crate::command::Command;
 use crate::ids::SessionId;
 use crate::outcome::Refusal;
@@ -112,6 +112,14 @@ impl<'a> Caller<'a> {
             }
             Self::System | Self::Operator | Self::Account { .. } | Self::Public => Err(Refusal::Forbidden),
         }
+    }
+
+    /// Checks that the caller may report or correct the station's form at this feature level.
+    pub(super) fn enters_form(&self, level: u32, station: StationCode) -> Result<&'a Account, Refusal> {
+        self.station_step(
+            if level >= CERTIFIER_FORMS_LEVEL { Role::enters_forms } else { Role::reports },
+            station,
+        )
     }
 
     /// Only anonymous callers may complain, so that an officer's complaint carries no more weight than a voter's.

@@ -1,0 +1,56 @@
+//! A certifier corrects a form, or enters a missing one, in one step.
+
+use serde_json::json;
+
+use super::signed_in;
+use super::work::boxes;
+use crate::world::{SECOND, STATION, World, form, tally};
+
+#[tokio::test]
+async fn certifier_enters_a_missing_form_and_corrects_a_certified_one_under_that_role() {
+    let world = World::with_forms(&[(STATION, form())]).await;
+    assert_eq!(
+        world.step("pengesah", "certifications", STATION, 1, &json!({"reason": "pleno"})).await.status,
+        200
+    );
+    let mut certifier = signed_in(&world, "pengesah").await;
+    let mut corrected = form();
+    (corrected["votes"]["100025"], corrected["votes"]["100026"]) =
+        (form()["votes"]["100026"].clone(), form()["votes"]["100025"].clone());
+    let boxes = boxes(&corrected);
+    let mut fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    fields.push(("alasan", "Hasil pleno PPK"));
+    for (station, label, kind) in
+        [(STATION, "Koreksi angka", "correction"), (SECOND, "Isi formulir", "report")]
+    {
+        let (page, path) =
+            (format!("/meja/formulir/ppwp/{station}"), format!("/meja/formulir/ppwp/{station}/koreksi"));
+        assert!(certifier.get(&page).await.text.contains(&format!("{path}\">{label}")));
+        let shown = certifier.get(&path).await;
+        assert_eq!(shown.text.contains("value=\"99\""), station == STATION);
+        let stored = certifier.answer(&shown, (&path, "revisi"), &fields).await;
+        assert_eq!(stored.status, 303, "{stored:?}");
+        let stored = world.stored(station).await;
+        let last = stored["history"].as_array().unwrap().last().unwrap();
+        assert_eq!([&last["kind"], &last["role"], &last["reason"]], [kind, "certifier", "Hasil pleno PPK"]);
+        assert_eq!(
+            (&stored["form"]["votes"], stored.get("certified_level"), stored.get("count_kind")),
+            (&corrected["votes"], None, None)
+        );
+    }
+    assert_eq!(world.stored(STATION).await["approval_pending"], true);
+}
+
+#[tokio::test]
+async fn certifier_needs_a_reason_and_cannot_reopen_a_higher_level() {
+    let world = World::with_forms(&[(STATION, form())]).await;
+    let (token, mut body) = (world.token("pengesah").await, tally(&form()));
+    assert_eq!(world.put(&token, SECOND, 0, &body).await.status, 422);
+    body["reason"] = "Hasil pleno".into();
+    world.step("admin", "certifications", STATION, 1, &json!({"reason": "pleno nasional"})).await;
+    assert_eq!(world.put(&token, STATION, 1, &body).await.status, 409);
+    world.step("pengesah", "holds", STATION, 1, &json!({"reason": "ragu"})).await;
+    assert_eq!(world.put(&token, STATION, 1, &body).await.status, 409);
+    let page = signed_in(&world, "pengesah").await.get(&format!("/meja/formulir/ppwp/{STATION}")).await;
+    assert!(!page.text.contains("/koreksi"), "{page:?}");
+}
