@@ -81,6 +81,20 @@ pub fn read_tally(
     })
 }
 
+/// Adds the accounts to the history that [`read_tally`] has read from the same view.
+pub fn name_accounts(
+    view: &dyn StateView,
+    contest: &Contest,
+    station: StationCode,
+    page: &mut TallyPage,
+) -> Result<(), ReadError> {
+    let events = ContestView::of(view, contest).events(&contest.id, station)?;
+    for (entry, event) in page.history.iter_mut().zip(events) {
+        entry.account = view.account(event.account)?.map(|account| account.username);
+    }
+    Ok(())
+}
+
 /// The history of a form. If an event carries no form, its entry shows the form that was current at the time.
 fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
     let mut form = None;
@@ -94,6 +108,7 @@ fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
             at: time(event.at),
             kind: event.kind.name().to_owned(),
             role: event.role.name().to_owned(),
+            account: None,
             reason: event.reason.clone(),
             form: form.clone(),
             digest: hex(&event.digest.0),

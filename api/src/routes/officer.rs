@@ -32,7 +32,9 @@ pub(crate) fn router(api: &Api) -> Router {
     let queries = Arc::clone(&state.ports().queries);
     let organiser = move || queries.local().and_then(|view| view.organiser()).ok();
     let is_demo = move || node.ports().queries.freshness().demo;
-    let desk = api_desk::back_office::router(whole(calls()), is_demo, organiser.clone());
+    let queries = Arc::clone(&state.ports().queries);
+    let is_rehearsal = move || Some(queries.local().ok()?.ledger().ok()?.master_data.rehearsal.is_some());
+    let desk = api_desk::back_office::router(whole(calls()), is_demo, is_rehearsal, organiser.clone());
     let pages = super::public::pages(api)
         .merge(api_site::web::entry::routes(organiser))
         .merge(desk)

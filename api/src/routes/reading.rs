@@ -10,9 +10,11 @@ use api_reads::elections;
 use api_reads::ports::StateView;
 use api_reads::standing::Outlet;
 use api_site::page::{Kind, Page};
+use axum::Extension;
 use axum::body::Body;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
+use tally::account::{Account, Role};
 use tally::contest::Contest;
 use tally::ids::ContestId;
 use tally::region::{RegionCode, StationCode};
@@ -20,6 +22,7 @@ use tally::station::Station;
 
 use super::params::Params;
 use super::{HandlerState, ViewStamp, attachments, page, resends};
+use crate::auth::Caller;
 
 /// How long a read of results waits for its turn. After that it gets 503, and the client retries.
 const RESULTS_WAIT_MAX: Duration = Duration::from_secs(10);
@@ -104,6 +107,7 @@ pub(super) async fn station(
 
 pub(super) async fn tally(
     State(state): State<HandlerState>,
+    caller: Option<Extension<Caller>>,
     Path((station, contest)): Path<(String, String)>,
     params: Params,
 ) -> Result<Response, Problem> {
@@ -116,6 +120,13 @@ pub(super) async fn tally(
         return Err(Problem::with_detail(Code::NotFound, texts::contest_not_at_station()));
     }
     let mut tally = api_reads::stations::read_tally(view.as_ref(), &contest, &station)?;
+    let audits = |account: &Account| {
+        account.role == Role::Auditor
+            || (account.role == Role::SuperAdmin && account.scope.covers(station.code))
+    };
+    if caller.is_some_and(|caller| audits(&caller.account)) {
+        api_reads::stations::name_accounts(view.as_ref(), &contest, station.code, &mut tally)?;
+    }
     let pinned = ViewStamp::of(view.as_ref());
     // Release the view before fetching attachment metadata, which is not part of the replicated state.
     drop(view);

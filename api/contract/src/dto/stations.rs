@@ -109,6 +109,9 @@ pub struct HistoryEntry {
     /// The actor's role.
     #[schema(value_type = sets::Role)]
     pub role: String,
+    /// The actor's account. Only auditors and super admins of the station's region get it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub account: Option<String>,
     /// The reason given for this event; null if there is none.
     #[schema(required)]
     pub reason: Option<String>,

@@ -27,7 +27,7 @@ use super::{contests, paper};
 
 const PAGE: usize = 100;
 
-const ANSWERING_ROLES: [&str; 4] = ["super_admin", "admin", "certifier", "reviewer"];
+pub(super) const ANSWERING_ROLES: [&str; 4] = ["super_admin", "admin", "certifier", "reviewer"];
 
 /// `GET /meja/laporan`.
 pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
@@ -125,7 +125,7 @@ pub(super) async fn one(
             ("Waktu", when(&answer.at, &station)),
         ];
         sections.push(Section::new("Jawaban", vec![Block::pairs(pairs)]));
-    } else if visitor.is(&ANSWERING_ROLES) {
+    } else if visitor.is(&ANSWERING_ROLES) && visitor.covers(&station) {
         let action = format!("/meja/laporan/{}/{station}/{}", contest.id, complaint.number);
         let verdicts = ComplaintVerdict::ALL.map(|verdict| (verdict.name(), verdict_label(verdict.name())));
         let fields = vec![

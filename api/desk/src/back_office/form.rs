@@ -21,7 +21,7 @@ use tower::ServiceExt as _;
 
 use super::blocks::{Block, Row, Section, Side, Table, columns};
 use super::failure::Failure;
-use super::form_details::{FormDetails, is_unread, load, photos};
+use super::form_details::{FormDetails, load, photos};
 use super::session::FormPost;
 use super::state::BackOffice;
 use super::steps::Rights;
@@ -51,7 +51,11 @@ pub(super) async fn page(
     let FormDetails { contest, station, tally, frame } = load(&visitor, &contest, &station).await?;
     let address = format!("/meja/formulir/{}/{}", contest.id, station.code);
     let rights = Rights::read(&visitor, &tally).await?;
-    if visitor.is(&["reviewer"]) && rights.as_ref().is_some_and(|rights| rights.reads) && is_unread(&tally) {
+    // Until two readings agree, a reviewer who can still read the form must not see its numbers.
+    if visitor.is(&["reviewer"])
+        && rights.as_ref().is_some_and(|rights| rights.reads)
+        && tally.state != "reviewed"
+    {
         return Ok(Redirect::to(&format!("{address}/baca")).into_response());
     }
     let mut sections = vec![state(&contest, &station, &tally)];
@@ -65,8 +69,8 @@ pub(super) async fn page(
         sections.push(Section { side, ..Section::new("Foto formulir", photos(&tally)) });
     }
     if let Some(form) = &tally.form {
-        let dispute = dispute(&tally)
-            .and_then(|event| Some(paper::differences(&contest, [form, event.reading.as_ref()?])));
+        let readings = dispute(&tally).iter().filter_map(|event| event.reading.as_ref()).collect::<Vec<_>>();
+        let dispute = (!readings.is_empty()).then(|| paper::differences(&contest, form, &readings));
         let tables = dispute.into_iter().chain(paper::tables(form, &contest)).map(Block::Table).collect();
         sections.push(Section {
             side: photographed.then_some(Side::Numbers),
@@ -77,14 +81,17 @@ pub(super) async fn page(
     Ok(frame.page(sections))
 }
 
-/// The review whose values differ from the current revision. `None` if there is no such dispute, or if a third reading
-/// of the form has settled it.
-fn dispute(tally: &TallyPage) -> Option<&HistoryEntry> {
-    let last = tally.history.iter().rev().find(|event| event.reading.is_some())?;
+/// The readings of an open dispute, oldest first. The first is the one that a further reading can confirm.
+fn dispute(tally: &TallyPage) -> Vec<&HistoryEntry> {
     // An undone import gives the form a new revision, but the dispute of the earlier one.
-    let revision = tally.history.iter().rfind(|event| !event.undone)?.revision;
-    let open = matches!(tally.state.as_str(), "disputed" | "held") && last.revision == revision;
-    Some(last).filter(|last| open && !last.differences.is_empty() && last.reading != tally.form)
+    let revision = tally.history.iter().rfind(|event| !event.undone).map(|event| event.revision);
+    let is_open = matches!(tally.state.as_str(), "disputed" | "held");
+    let readings = tally.history.iter().rev().filter(|event| is_open && event.reading.is_some());
+    let mut differing: Vec<_> = readings
+        .take_while(|event| Some(event.revision) == revision && event.reading != tally.form)
+        .collect();
+    differing.reverse();
+    differing
 }
 
 fn is_partial(form: &api_contract::dto::form::Form) -> bool {
@@ -115,14 +122,14 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
     if tally.approval_pending {
         blocks.push(Block::warning("Koreksi besar menunggu persetujuan orang kedua (R27)."));
     }
-    if let Some(event) = dispute(tally) {
+    if let Some(event) = dispute(tally).first() {
         let names = paper::names(contest, &event.differences);
         let place = match names.len() {
             ..=DIFFERENCES_NAMED_MAX => format!(": {}", names.join("; ")),
             count => format!(" {count} kotak"),
         };
         blocks.push(Block::Warning(format!(
-            "Dua bacaan tidak sesuai pada{place}. Kedua angkanya ada di tabel di bawah. Berikutnya: pemeriksa lain \
+            "Dua bacaan tidak sesuai pada{place}. Semua bacaan ada di tabel di bawah. Berikutnya: pemeriksa lain \
              membaca formulir ini, atau petugas atau pengesah mengoreksinya."
         )));
     }
@@ -141,12 +148,16 @@ fn history(visitor: &Visitor, contest: &Contest, tally: &TallyPage) -> Table {
         });
         counts.take(12).collect::<Vec<_>>().join(" / ")
     };
+    let actor = |entry: &HistoryEntry| {
+        let role = visitor.role_label(&entry.role);
+        entry.account.as_ref().map_or_else(|| role.to_owned(), |account| format!("{role} ({account})"))
+    };
     let rows = tally.history.iter().rev().take(HISTORY_MAX).map(|entry| {
         Row::new(vec![
             event_words(&entry.kind).into(),
             entry.revision.into(),
             when(&entry.at, &tally.station).into(),
-            visitor.role_label(&entry.role).into(),
+            actor(entry).into(),
             entry.reason.clone().unwrap_or_default().into(),
             votes(entry).into(),
             entry.index.into(),

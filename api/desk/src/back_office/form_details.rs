@@ -30,12 +30,6 @@ pub(super) async fn load(visitor: &Visitor, contest: &str, station: &str) -> Res
     Ok(FormDetails { contest, station, tally: answer.value, frame })
 }
 
-/// Whether the form's current revision still awaits its second reading.
-pub(super) fn is_unread(tally: &TallyPage) -> bool {
-    let read = tally.history.iter().any(|event| event.kind == "review" && event.revision == tally.revision);
-    !read && matches!(tally.state.as_str(), "reported" | "held")
-}
-
 /// Shows a form's attachments: photos as pictures, documents as links.
 pub(super) fn photos(tally: &TallyPage) -> Vec<Block> {
     let (mut pictures, mut documents) = (Vec::new(), Vec::new());

@@ -3,19 +3,19 @@
 //! All counts come from the API; no results are computed here.
 
 use api_contract::dto::catalog::BallotChoice;
+use api_contract::dto::complaints::WaitingComplaints;
 use api_contract::dto::forms::Forms;
 use api_contract::dto::results::{Progress, ResultsPage};
 use api_contract::dto::status::{Resent, Status};
 use api_contract::dto::text::grouped;
 use axum::response::Response;
-use tally::region::Level;
 
 use super::blocks::{Block, Link, Row, Section, Table, columns};
 use super::failure::{Failure, optional};
 use super::frame::Frame;
 use super::places::region_of;
 use super::visitor::Visitor;
-use super::{contests, readiness, reading, recap};
+use super::{complaints, contests, readiness, reading, recap, steps};
 
 /// Maximum contests on the home page. The others are in the recapitulation reports.
 const CONTESTS_MAX: usize = 8;
@@ -62,6 +62,12 @@ const REVIEWED: Queue = Queue {
     name: "Siap disahkan",
     filter: "state=reviewed",
     page: "sahkan?keadaan=reviewed",
+    length: |_| None,
+};
+const CERTIFIED_BELOW: Queue = Queue {
+    name: "Disahkan di tingkat lebih rendah",
+    filter: "state=certified",
+    page: "sahkan?keadaan=certified",
     length: |_| None,
 };
 /// A certifier sees why no form is ready, but is not led to these.
@@ -117,6 +123,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     if ballots.len() > CONTESTS_MAX {
         blocks.push(Block::link("/meja/rekap", "Pemilihan lainnya ada di Rekap"));
     }
+    waiting.add_complaints(&visitor, region).await?;
     let mut waiting = waiting.section();
     if visitor.is(&["certifier", "super_admin"]) {
         waiting.blocks.push(Block::text("Formulir siap disahkan setelah pemeriksa membacanya kedua kali."));
@@ -168,12 +175,9 @@ impl PendingWork {
     ) -> Result<(), Failure> {
         let (queues, has_steps): (&[Queue], bool) = match visitor.account.role.as_str() {
             "reviewer" => (&[UNREAD, DISPUTED, HELD], true),
-            // If the account's scope is a province or the nation, omit the `REVIEWED` queue. `Progress` does not count
-            // reviewed forms, and a scan of such a large region would be too slow.
-            "certifier" | "super_admin" if visitor.account.scope.len() < Level::Regency.digits() => {
-                (&[UNAPPROVED, HELD], true)
+            "certifier" | "super_admin" => {
+                (&[UNAPPROVED, HELD, DISPUTED, REVIEWED, CERTIFIED_BELOW, AWAITING_REVIEW], true)
             }
-            "certifier" | "super_admin" => (&[UNAPPROVED, HELD, REVIEWED, AWAITING_REVIEW], true),
             "auditor" => (&[FLAGGED, HELD], false),
             _ => (&[ABSENT], false),
         };
@@ -184,6 +188,9 @@ impl PendingWork {
             forms.retain(
                 |form| if reads { !form.seen } else { !(has_steps && form.own && form.approval_pending) },
             );
+            if queue.page == CERTIFIED_BELOW.page {
+                forms.retain(|form| !steps::levels(visitor, form.certified_level.as_deref()).is_empty());
+            }
             let length = match (next.is_some(), (queue.length)(progress), forms.len()) {
                 (false, _, 0) => continue,
                 (false, _, all) => all.to_string(),
@@ -202,6 +209,23 @@ impl PendingWork {
             let address = format!("/meja/{}&pemilihan={id}&wilayah={region}", queue.page);
             let cells = vec![queue.name.into(), contest.label.as_str().into(), length.into()];
             self.rows.push(Row::linked(address, cells));
+        }
+        Ok(())
+    }
+
+    async fn add_complaints(&mut self, visitor: &Visitor, region: &str) -> Result<(), Failure> {
+        if !visitor.is(&complaints::ANSWERING_ROLES) {
+            return Ok(());
+        }
+        let path = format!("/api/v1/complaints?region={region}&limit={COUNTED_MAX}");
+        let Some(open) = optional(visitor.client.read::<WaitingComplaints>(path).await)? else {
+            return Ok(());
+        };
+        let (count, more) = (open.value.complaints.len(), if open.value.next.is_some() { "+" } else { "" });
+        if count > 0 {
+            let cells =
+                vec!["Laporan warga belum dijawab".into(), "Semua".into(), format!("{count}{more}").into()];
+            self.rows.push(Row::linked("/meja/laporan".to_owned(), cells));
         }
         Ok(())
     }

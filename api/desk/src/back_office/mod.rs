@@ -61,6 +61,7 @@ use state::BackOffice;
 pub fn router(
     routes: Router,
     is_demo: impl Fn() -> bool + Send + Sync + 'static,
+    is_rehearsal: impl Fn() -> Option<bool> + Send + Sync + 'static,
     organiser: impl Fn() -> Option<Arc<Organiser>> + Send + Sync + 'static,
 ) -> Router {
     Router::new()
@@ -90,7 +91,7 @@ pub fn router(
         .route("/meja/unggah", post(master::upload).layer(DefaultBodyLimit::max(BULK_BYTES_MAX)))
         .route("/meja/profil", get(profile::page).post(profile::change))
         .route("/meja/{*rest}", get(async || Failure::not_found()))
-        .with_state(BackOffice::new(routes, is_demo, organiser))
+        .with_state(BackOffice::new(routes, is_demo, is_rehearsal, organiser))
         .layer(from_fn(seal))
 }
 

@@ -123,18 +123,21 @@ pub(super) fn filled(contest: &Contest, typed: impl Fn(&str) -> String) -> Json 
     Json::Object(form)
 }
 
-/// The boxes in which two readings differ, with both numbers.
-pub(super) fn differences(contest: &Contest, readings: [&Form; 2]) -> Table {
-    let [first, second] = readings.map(Form::by_box);
-    let differing =
-        boxes(contest).into_iter().filter(|(pointer, _)| first.pointer(pointer) != second.pointer(pointer));
-    let row = |(pointer, name): (String, String)| {
-        Row::new(vec![name.into(), at(&first, &pointer), at(&second, &pointer)])
-    };
+/// The boxes in which any of `readings` differs from the stored form, with all numbers.
+pub(super) fn differences(contest: &Contest, stored: &Form, readings: &[&Form]) -> Table {
+    let forms: Vec<Json> = [&stored].into_iter().chain(readings).map(|form| form.by_box()).collect();
+    let rows = boxes(contest).into_iter().filter_map(|(pointer, name)| {
+        let counts: Vec<Value> = forms.iter().map(|form| at(form, &pointer)).collect();
+        let differs = counts.iter().any(|count| Some(count) != counts.first());
+        differs.then(|| Row::new([name.into()].into_iter().chain(counts).collect()))
+    });
+    let later = (3..=forms.len()).map(|number| format!("#Bacaan ke-{number}")).collect::<Vec<_>>();
+    let names =
+        ["Kotak", "#Bacaan pertama", "#Bacaan kedua"].into_iter().chain(later.iter().map(String::as_str));
     Table {
         caption: "Kotak yang dibaca berbeda".to_owned(),
-        columns: columns(&["Kotak", "#Bacaan pertama", "#Bacaan kedua"]),
-        rows: differing.map(row).collect(),
+        columns: columns(&names.collect::<Vec<_>>()),
+        rows: rows.collect(),
         empty: String::new(),
     }
 }

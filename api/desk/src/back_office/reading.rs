@@ -1,6 +1,6 @@
 //! The second reading: a reviewer types the numbers from the photo into empty boxes, then gets the next form.
 //!
-//! Invariant: the page never shows the numbers of the first reading. After an error it keeps what the reviewer typed.
+//! Invariant: the page never shows the numbers of an earlier reading. After an error it keeps what the reviewer typed.
 
 use api_contract::client::Call;
 use api_contract::dto::forms::{FormEntry, Forms};
@@ -15,7 +15,7 @@ use tally::rules::PHOTOS_FOLLOW;
 
 use super::blocks::{Block, Field, Form, Group, Kind, Link, Section, Side};
 use super::failure::Failure;
-use super::form_details::{FormDetails, is_unread, load, photos};
+use super::form_details::{FormDetails, load, photos};
 use super::frame::{self, Notice};
 use super::places::region_of;
 use super::session::FormPost;
@@ -75,14 +75,11 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
     form.groups.extend(confirmation.map(|field| Group { heading: String::new(), fields: vec![field] }));
     let place: Vec<&str> = station.path.iter().skip(1).map(|step| step.name.as_str()).collect();
     let text = format!(
-        "{}. Isi angka seperti tertulis di formulir. Bagian yang tidak ada dibiarkan kosong. Bacaan pertama sengaja \
+        "{}. Isi angka seperti tertulis di formulir. Bagian yang tidak ada dibiarkan kosong. Bacaan sebelumnya sengaja \
          tidak ditampilkan.",
         place.join(" \u{203a} ")
     );
-    let mut links = vec![Link::new(format!("{address}/berikut"), "Lewati formulir ini")];
-    if !is_unread(&tally) {
-        links.push(Link::new(address, "Lihat bacaan sebelumnya"));
-    }
+    let links = vec![Link::new(format!("{address}/berikut"), "Lewati formulir ini")];
     let source = if !tally.attachments.is_empty() {
         photos(&tally)
     } else if tally.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW.to_string()) {

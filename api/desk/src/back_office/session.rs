@@ -45,9 +45,20 @@ impl FromRequestParts<BackOffice> for Visitor {
             .unwrap_or_default()
             .to_owned();
         let (query, export_slots, is_demo) = (query(parts), desk.export_slots.clone(), (desk.is_demo)());
-        let organiser = (desk.organiser)();
-        let visitor =
-            Self { account, client, csrf, here, query, export_slots, scope_name, host, is_demo, organiser };
+        let (is_rehearsal, organiser) = ((desk.is_rehearsal)(), (desk.organiser)());
+        let visitor = Self {
+            account,
+            client,
+            csrf,
+            here,
+            query,
+            export_slots,
+            scope_name,
+            host,
+            is_demo,
+            is_rehearsal,
+            organiser,
+        };
         if visitor.may_open(&visitor.here) { Ok(visitor) } else { Err(Failure::forbidden()) }
     }
 }

@@ -78,7 +78,7 @@ impl Attempt {
         let section = Section::new("", vec![Block::Form(self.form()), entry]);
         let mut frame = Frame::signed_out("Masuk", proof_of(&secret));
         (frame.notice, frame.is_demo) = (notice, (desk.is_demo)());
-        frame.organiser = (desk.organiser)();
+        (frame.is_rehearsal, frame.organiser) = ((desk.is_rehearsal)(), (desk.organiser)());
         let mut response = frame::page_with_script(frame, "Masuk ke meja petugas", vec![section]);
         set_cookie(&mut response, SIGN_IN_COOKIE, &secret);
         response

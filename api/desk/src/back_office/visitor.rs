@@ -25,6 +25,7 @@ pub(super) struct Visitor {
     /// The host in the request's URL.
     pub(super) host: String,
     pub(super) is_demo: bool,
+    pub(super) is_rehearsal: Option<bool>,
     pub(super) organiser: Arc<Organiser>,
 }
 

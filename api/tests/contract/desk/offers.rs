@@ -141,3 +141,67 @@ async fn audit_log_pages_have_no_gap_or_repeat() {
     let distinct: std::collections::BTreeSet<&String> = all.iter().collect();
     assert_eq!((all.len(), distinct.len()), (250, 250));
 }
+
+#[tokio::test]
+async fn three_differing_readings_stay_blind_and_reach_the_certifier() {
+    let world = reported().await;
+    let path = format!("/meja/formulir/ppwp/{STATION}");
+    for (reviewer, votes) in [("pembaca", 47), ("pembaca-dua", 48)] {
+        let mut browser = signed_in(&world, reviewer).await;
+        assert_eq!(browser.get(&path).await.header("location"), format!("{path}/baca"));
+        assert!(!browser.get(&format!("{path}/baca")).await.text.contains(&format!("{path}\"")));
+        assert_eq!(world.review(reviewer, STATION, 1, &misread(votes)).await.body["state"], "disputed");
+    }
+    let mut certifier = signed_in(&world, "pengesah").await;
+    assert!(rows(&certifier.get("/meja/").await.text).iter().any(|row| row.starts_with("Tidak sesuai|")));
+    let page = certifier.get(&path).await.text;
+    assert!(rows(&page).iter().any(|row| row.ends_with("|41|47|48")), "{page}");
+}
+
+#[tokio::test]
+async fn each_level_finds_what_the_level_below_has_certified() {
+    let world = reported().await;
+    world.add_account("ppk", "certifier", "317509").await;
+    world.step("ppk", "certifications", STATION, 1, &json!({"reason": "pleno"})).await;
+    world.review("pembaca", SECOND, 1, &form()).await;
+    for (account, has_lower) in [("ppk", false), ("pengesah", true), ("admin", true)] {
+        let queues = rows(&signed_in(&world, account).await.get("/meja/").await.text);
+        let has = |name: &str| queues.iter().any(|row| row.starts_with(name) && row.ends_with("|1"));
+        assert_eq!(
+            (has("Siap disahkan"), has("Disahkan di tingkat lebih")),
+            (true, has_lower),
+            "{account}: {queues:?}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn history_names_accounts_only_for_those_who_audit() {
+    let world = reported().await;
+    world.add_account("ppk-rahasia", "certifier", "317509").await;
+    world.add_account("bawaslu", "auditor", "0").await;
+    world.step("ppk-rahasia", "holds", STATION, 1, &json!({"reason": "foto buram"})).await;
+    for (account, sees) in [("bawaslu", true), ("admin", true), ("pengesah", false), ("petugas", false)] {
+        let page = signed_in(&world, account).await.get(&format!("/meja/formulir/ppwp/{STATION}")).await;
+        assert_eq!(page.text.contains("ppk-rahasia"), sees, "{account}");
+    }
+    let path = format!("/api/v1/stations/{STATION}/ppwp?consistency=linearizable");
+    let token = format!("Bearer {}", world.token("admin").await);
+    let public = crate::world::call(&world.public, "GET", &path, &[("authorization", &token)], None).await;
+    assert!(public.text.contains("foto buram") && !public.text.contains("ppk-rahasia"), "{public:?}");
+}
+
+#[tokio::test]
+async fn every_page_shows_the_phase() {
+    let world = World::new().await;
+    for phrase in ["bukan latihan", "Masa latihan"] {
+        let mut admin = signed_in(&world, "admin").await;
+        for (path, _) in super::PAGES {
+            let page = admin.get(path).await;
+            assert!(page.status == 303 || page.text.contains(phrase), "{path} lacks {phrase}");
+        }
+        let token = world.token("admin").await;
+        let body = json!({"reason": "gladi", "amendments": [{"action": "begin_rehearsal"}]});
+        world.write(&token, "POST", "/api/v1/master/amendments", Some(&body)).await;
+    }
+}
