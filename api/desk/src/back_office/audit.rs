@@ -1,6 +1,6 @@
 //! Back office pages that show the audit log, and that look up one write by its log index or idempotency key.
 //!
-//! A page shows the newest lines first. An export covers a range of log indexes. A truncated page or export carries a
+//! A page shows the newest lines first. An export begins with the same lines, and goes further back. A truncated page or export carries a
 //! note that says so.
 
 use api_contract::dto::audit::{AuditLine, AuditPage};
@@ -23,8 +23,6 @@ use super::{audit_labels, exports};
 const SHOWN: usize = 100;
 /// Maximum number of log index ranges (windows) that are read to fill one page.
 const WINDOWS_MAX: usize = 16;
-/// Number of log entries that an export covers if the user gives no start index.
-const WINDOW: u64 = 5_000;
 /// Maximum number of audit lines that are read from one range of log indexes.
 const LINES_MAX: usize = 10_000;
 /// Audit lines per API call.
@@ -98,17 +96,17 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let newest = me.index.unwrap_or_default();
     let upto = index_parameter(&visitor, "sampai")?.unwrap_or(newest).min(newest);
     let floor = index_parameter(&visitor, "dari")?.map(|from| from.saturating_sub(1));
-    if let Some(file) = exports::requested(&visitor).await? {
-        let after = floor.unwrap_or(upto.saturating_sub(WINDOW));
-        let (records, cut) = lines(&visitor, after, upto).await?;
-        let table = table(records.iter().rev().map(file_row), after, upto);
-        return file.write(&table, "log-audit", newest, cut).await;
-    }
     // The cursor is `INDEX-COUNT`: a log index, and the number of lines at that index that were shown on earlier pages.
     let cursor = visitor.query_value("lanjut").split_once('-');
     let cursor =
         cursor.and_then(|(index, shown)| Some((index.parse::<u64>().ok()?, shown.parse::<usize>().ok()?)));
     let (upto, skipped) = cursor.map_or((upto, 0), |(index, shown)| (index.min(upto), shown.min(LINES_MAX)));
+    if let Some(file) = exports::requested(&visitor).await? {
+        let floor = floor.unwrap_or(0);
+        let (records, after, cut) = newest_lines(&visitor, floor, upto, LINES_MAX).await?;
+        let table = table(records.iter().map(file_row), after, upto);
+        return file.write(&table, "log-audit", newest, cut || after > floor).await;
+    }
     let (floor, wanted) = (floor.unwrap_or(0), skipped + SHOWN);
     let (records, after, cut) = newest_lines(&visitor, floor, upto, wanted).await?;
     let (after, next) = match records.get(wanted).map(|line| line.index) {

@@ -6,6 +6,7 @@
 mod csv_file;
 mod glyphs;
 mod pdf;
+mod pdf_columns;
 pub mod region;
 mod sheet;
 mod workbook;
@@ -127,6 +128,31 @@ pub(crate) mod tests {
             (2, 3),
             "two glyphs, used three times"
         );
+    }
+
+    #[test]
+    fn pdf_cuts_no_number_and_no_name_for_any_number_of_options() {
+        for options in [2, 5, 18, 200] {
+            let names = (0..options).map(|number| {
+                format!("{number}. H. Muhammad Abdurrahman - Hj. Siti Nurhaliza, S.E. akhir{number}.")
+            });
+            let columns = names.map(|name| Column { name, numeric: true });
+            let region = format!("Kepulauan Bangka Belitung bagian timur laut dan {} ujung", "f".repeat(64));
+            let counts = (0..options).map(|number| Value::Count(164_227_000 + number));
+            let mut sheet = sheet(0);
+            sheet.columns.splice(1.., columns);
+            sheet.rows = vec![[region.into()].into_iter().chain(counts).collect()];
+            let (_, text) = pdf_text(&sheet.bytes(Shape::Pdf).unwrap());
+            for number in 0..options {
+                assert!(
+                    text.contains(&format!("164.227.{number:03}"))
+                        && text.contains(&format!("akhir{number}.")),
+                    "{text}"
+                );
+            }
+            assert!(text.contains("ujung") && !text.contains('\u{2026}'), "{text}");
+            assert_eq!(text.contains("Kolom bagian"), options > 5);
+        }
     }
 
     #[test]

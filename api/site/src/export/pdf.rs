@@ -12,6 +12,7 @@ use flate2::write::ZlibEncoder;
 use pdf_writer::{Content, Filter, Name, Pdf, Rect, Ref, Str};
 
 use super::glyphs::{Glyph, Glyphs, Weight};
+use super::pdf_columns::{self, GAP, Slot};
 use super::sheet::{ExportError, Sheet, Value, failed};
 use crate::wrap::wrap;
 
@@ -25,11 +26,6 @@ const TITLE_SIZE: f32 = 14.0;
 const LOGO_SIDE: f32 = 28.0;
 /// The lines of a page for the source line, the notes and the rows together.
 const LINES_PER_PAGE: usize = 34;
-/// The gap between columns, in points.
-const GAP: f32 = 8.0;
-const COLUMN_MAX: f32 = 210.0;
-/// Text columns may shrink to this fraction of their width. If that is not enough, numeric columns shrink too.
-const TEXT_SHRINK_MIN: f32 = 0.3;
 /// Helvetica's glyph widths from space to tilde, in thousandths of the font size. Its other glyphs are estimated.
 const WIDTHS: [u16; 95] = [
     278, 278, 355, 556, 556, 889, 667, 191, 333, 333, 389, 584, 278, 333, 278, 278, 556, 556, 556, 556, 556,
@@ -42,22 +38,20 @@ const OTHER_WIDTH: u16 = 667;
 /// Width of bold text relative to regular text.
 const BOLD_WIDER: f32 = 1.07;
 
-const ELLIPSIS: char = '\u{2026}';
-
 const PLAIN: Name<'static> = Name(b"P");
 const BOLD: Name<'static> = Name(b"B");
 const LOGO: Name<'static> = Name(b"L");
 
-/// What all pages of a sheet share.
+/// What all pages of a table share.
 struct Layout {
     /// The lines between the title and the table.
     head: Vec<String>,
-    columns: Vec<(f32, f32)>,
+    slots: Vec<Slot>,
+    headings: Vec<Vec<String>>,
 }
 
-#[derive(Clone)]
-enum Line<'a> {
-    Row(&'a [Value]),
+enum Line {
+    Cells(Vec<String>),
     Text(Weight, String),
 }
 
@@ -65,7 +59,7 @@ enum Line<'a> {
 struct Page<'a> {
     sheet: &'a Sheet,
     layout: Rc<Layout>,
-    lines: Vec<Line<'a>>,
+    lines: Vec<Line>,
 }
 
 fn pages(sheet: &Sheet) -> Vec<Page<'_>> {
@@ -77,15 +71,46 @@ fn pages(sheet: &Sheet) -> Vec<Page<'_>> {
     let overflow = head.split_off(head.len().min(LINES_PER_PAGE / 2));
     let endnotes: Vec<String> =
         overflow.into_iter().chain(sheet.endnotes.iter().flat_map(lines_of)).collect();
-    let mut lines: Vec<Line<'_>> = sheet.rows.iter().map(|row| Line::Row(row)).collect();
-    lines.extend(sheet.cut_line().map(|cut| Line::Text(Weight::Bold, cut)));
+    let mut ending = Vec::from_iter(sheet.cut_line().map(|cut| Line::Text(Weight::Bold, cut)));
     if !endnotes.is_empty() {
-        lines.extend([String::new()].into_iter().chain(endnotes).map(|text| Line::Text(Weight::Plain, text)));
+        ending
+            .extend([String::new()].into_iter().chain(endnotes).map(|text| Line::Text(Weight::Plain, text)));
     }
-    let lines_per_page = LINES_PER_PAGE - head.len();
-    let layout = Rc::new(Layout { head, columns: column_layout(sheet) });
-    let page = |lines: &[_]| Page { sheet, layout: Rc::clone(&layout), lines: lines.to_vec() };
-    if lines.is_empty() { vec![page(&[])] } else { lines.chunks(lines_per_page).map(page).collect() }
+    let (tables, mut pages) = (pdf_columns::tables(sheet, PAGE_WIDTH - 2.0 * MARGIN), Vec::new());
+    let count = tables.len();
+    for (number, slots) in (1..).zip(tables) {
+        let mut head = head.clone();
+        head.extend((count > 1).then(|| format!("Kolom bagian {number} dari {count}.")));
+        let headings =
+            pdf_columns::lines(Weight::Bold, &slots, |position| sheet.columns[position].name.clone());
+        let lines_max = (LINES_PER_PAGE + 1).saturating_sub(head.len() + headings.len()).max(1);
+        let layout = Rc::new(Layout { head, slots, headings });
+        let rows = sheet.rows.iter().map(|row| {
+            let text = |position: usize| row.get(position).map(Value::shown).unwrap_or_default();
+            pdf_columns::lines(Weight::Plain, &layout.slots, text).into_iter().map(Line::Cells).collect()
+        });
+        let ending = if number == count { std::mem::take(&mut ending) } else { Vec::new() };
+        let filled = fill(rows.chain(ending.into_iter().map(|line| vec![line])), lines_max);
+        pages.extend(filled.into_iter().map(|lines| Page { sheet, layout: Rc::clone(&layout), lines }));
+    }
+    pages
+}
+
+/// Spreads rows over pages. Only a row that is higher than a page is divided.
+fn fill(rows: impl Iterator<Item = Vec<Line>>, lines_max: usize) -> Vec<Vec<Line>> {
+    let (mut pages, mut page) = (Vec::new(), Vec::new());
+    for row in rows {
+        let height = row.len();
+        for (number, line) in row.into_iter().enumerate() {
+            let needed = if number == 0 { height } else { 1 };
+            if !page.is_empty() && page.len() + needed > lines_max {
+                pages.push(std::mem::take(&mut page));
+            }
+            page.push(line);
+        }
+    }
+    pages.push(page);
+    pages
 }
 
 pub(super) fn bytes(sheets: &[Sheet]) -> Result<Vec<u8>, ExportError> {
@@ -141,43 +166,6 @@ fn write_image(pdf: &mut Pdf, id: Ref, pixels: &image::RgbImage) -> Result<Ref, 
     Ok(id)
 }
 
-/// The left edge and the width of each column. A column fits its longest cell, within the page width.
-fn column_layout(sheet: &Sheet) -> Vec<(f32, f32)> {
-    let natural_widths = sheet.columns.iter().enumerate().map(|(position, column)| {
-        let cells = sheet.rows.iter().filter_map(|row| row.get(position));
-        let heading = width(Weight::Bold, &column.name);
-        let widest = cells.map(|value| width(Weight::Plain, &value.shown())).fold(heading, f32::max);
-        widest.min(COLUMN_MAX) + GAP
-    });
-    let natural_widths: Vec<f32> = natural_widths.collect();
-    let (words, counts) = shrink_factors(sheet, &natural_widths);
-    let mut left = MARGIN;
-    let mut columns = Vec::with_capacity(natural_widths.len());
-    for (column, wide) in sheet.columns.iter().zip(natural_widths) {
-        let wide = wide * if column.numeric { counts } else { words };
-        columns.push((left, wide));
-        left += wide;
-    }
-    columns
-}
-
-/// Returns the scale factors for text columns and for numeric columns that make the table fit the page. Text columns
-/// shrink first, because a number must not be truncated.
-fn shrink_factors(sheet: &Sheet, natural_widths: &[f32]) -> (f32, f32) {
-    let all = |numeric: bool| -> f32 {
-        let columns =
-            sheet.columns.iter().zip(natural_widths).filter(|(column, _)| column.numeric == numeric);
-        columns.map(|(_, wide)| wide).sum()
-    };
-    let (words, counts, available) = (all(false), all(true), PAGE_WIDTH - 2.0 * MARGIN);
-    let left = (available - counts) / words.max(1.0);
-    if left >= TEXT_SHRINK_MIN {
-        return (left.min(1.0), 1.0);
-    }
-    let even = (available / (words + counts).max(1.0)).min(1.0);
-    (even, even)
-}
-
 /// Draws one page.
 struct Pen<'a> {
     content: Content,
@@ -203,8 +191,10 @@ impl Pen<'_> {
         line -= LINE * 1.6;
         // A page that has only endnotes needs no headings.
         if !matches!(lines.first(), Some(Line::Text(..))) {
-            for (column, place) in sheet.columns.iter().zip(&layout.columns) {
-                self.cell(Weight::Bold, *place, line, &column.name, column.numeric);
+            line += LINE;
+            for cells in &layout.headings {
+                line -= LINE;
+                self.cells(Weight::Bold, (sheet, &layout.slots), line, cells);
             }
         }
         line -= 4.0;
@@ -212,32 +202,24 @@ impl Pen<'_> {
         for shown in lines {
             line -= LINE;
             match shown {
-                Line::Row(row) => {
-                    for ((value, column), place) in row.iter().zip(&sheet.columns).zip(&layout.columns) {
-                        self.cell(Weight::Plain, *place, line, &value.shown(), column.numeric);
-                    }
-                }
+                Line::Cells(cells) => self.cells(Weight::Plain, (sheet, &layout.slots), line, cells),
                 Line::Text(weight, text) => self.text(*weight, SIZE, (MARGIN, line), text),
             }
         }
         self.text(Weight::Plain, SIZE, (MARGIN, MARGIN - LINE), &format!("Halaman {page} dari {pages}"));
     }
 
-    /// Draws a cell's text, truncated to its column.
-    fn cell(&mut self, weight: Weight, (left, wide): (f32, f32), line: f32, words: &str, numeric: bool) {
-        let available = wide - GAP;
-        let shown = if width(weight, words) <= available + 0.1 {
-            words.to_owned()
-        } else {
-            let mut used = letter_width(weight, ELLIPSIS);
-            let fits = |letter: &char| {
-                used += letter_width(weight, *letter);
-                used <= available
-            };
-            words.chars().take_while(fits).chain([ELLIPSIS]).collect()
-        };
-        let indent = if numeric { (available - width(weight, &shown)).max(0.0) } else { 0.0 };
-        self.text(weight, SIZE, (left + indent, line), &shown);
+    /// Draws one line of a row. Numbers stand at the right of their column.
+    fn cells(&mut self, weight: Weight, (sheet, slots): (&Sheet, &[Slot]), line: f32, cells: &[String]) {
+        let mut left = MARGIN;
+        for (slot, text) in slots.iter().zip(cells) {
+            let indent =
+                if sheet.columns[slot.position].numeric { slot.width - width(weight, text) } else { 0.0 };
+            if !text.is_empty() {
+                self.text(weight, SIZE, (left + indent, line), text);
+            }
+            left += slot.width + GAP;
+        }
     }
 
     /// Draws a text. A letter that no font has becomes a question mark.
@@ -259,7 +241,7 @@ impl Pen<'_> {
 }
 
 /// The width of a text at the cell font size.
-fn width(weight: Weight, words: &str) -> f32 {
+pub(super) fn width(weight: Weight, words: &str) -> f32 {
     words.chars().map(|letter| letter_width(weight, letter)).sum()
 }
 
@@ -275,7 +257,7 @@ fn letter_width(weight: Weight, letter: char) -> f32 {
 /// The character in Windows-1252, which is the encoding of the standard fonts.
 fn ansi(letter: char) -> Option<u8> {
     match letter {
-        ELLIPSIS => Some(0x85),
+        '\u{2026}' => Some(0x85),
         '\u{2018}' => Some(0x91),
         '\u{2019}' => Some(0x92),
         '\u{201c}' => Some(0x93),

@@ -205,3 +205,19 @@ async fn every_page_shows_the_phase() {
         world.write(&token, "POST", "/api/v1/master/amendments", Some(&body)).await;
     }
 }
+
+#[tokio::test]
+async fn audit_download_has_the_lines_of_its_page_however_old() {
+    let world = reported().await;
+    world.add_account("kpps-lama", "officer", "31").await;
+    for _ in 0..6_000 {
+        world.node.apply(
+            tally::command::Principal::System,
+            vec![tally::sample::item(tally::command::Command::Mark)],
+        );
+    }
+    let mut admin = signed_in(&world, "admin").await;
+    assert_eq!(rows(&admin.get("/meja/catatan?akun=kpps-lama").await.text).len(), 1);
+    let file = admin.get("/meja/catatan?akun=kpps-lama&berkas=csv").await.text;
+    assert!(file.contains("kpps-lama") && file.lines().count() == 2, "{file}");
+}
