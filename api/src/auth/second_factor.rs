@@ -32,10 +32,12 @@ pub fn step_of(secret: &[u8], text: &str, now: LogTime) -> Option<u64> {
     let current = now.0 / 1_000 / STEP_S;
     let first = current.saturating_sub(STEPS_AROUND);
     let last = current + STEPS_AROUND;
+    // Authenticator apps show a code as two groups.
+    let text: String = text.split_whitespace().collect();
     let mut matched = None;
     for step in first..=last {
         let code = code_at(secret, step)?;
-        if bool::from(code.as_bytes().ct_eq(text.trim().as_bytes())) {
+        if bool::from(code.as_bytes().ct_eq(text.as_bytes())) {
             matched = Some(step);
         }
     }
@@ -119,6 +121,7 @@ mod tests {
             assert_eq!(step_of(secret, code, LogTime(second * 1_000)), Some(second / STEP_S));
             assert_eq!(step_of(secret, code, LogTime((second + 61) * 1_000)), None);
         }
+        assert_eq!(step_of(secret, "287 082", LogTime(59_000)), Some(1));
         assert_eq!(step_of(secret, "28708", LogTime(59_000)), None);
     }
 

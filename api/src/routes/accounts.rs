@@ -15,7 +15,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::Value;
-use tally::account::{Account, Role};
+use tally::account::{Account, Role, Scope};
 use tally::command::{AccountDefinition, Command, Item, NewCredential, RequestIdentity};
 use tally::outcome::{Answer, Outcome};
 
@@ -54,6 +54,9 @@ pub(super) async fn list(
         .one("role")?
         .map(|role| Role::parse(role).ok_or_else(|| Problem::invalid_field("role", texts::role_unknown())));
     let role = role.transpose()?;
+    let within =
+        params.one("within")?.map(|code| Scope::parse(code).ok_or_else(|| Problem::new(Code::NotFound)));
+    let within = within.transpose()?;
     let prefix = params.words("q")?.unwrap_or_default().to_owned();
     let after = params.one("next")?.unwrap_or_default().to_owned();
     may_list(&caller)?;
@@ -63,7 +66,8 @@ pub(super) async fn list(
     let scanned = view.accounts_named(&prefix, &after, SCANNED_ROWS_MAX)?;
     let whole = scanned.len() < SCANNED_ROWS_MAX;
     for (position, account) in scanned.iter().enumerate() {
-        if may_see(&caller.account, account) && role.is_none_or(|role| role == account.role) {
+        let is_within = within.is_none_or(|place| place.covers_scope(account.scope));
+        if may_see(&caller.account, account) && is_within && role.is_none_or(|role| role == account.role) {
             entries.push(AccountEntry::of(account));
         }
         let last = position + 1 == scanned.len();

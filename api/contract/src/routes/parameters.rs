@@ -168,6 +168,7 @@ groups! {
     ACCOUNT_FILTER: [
         query("q", SEARCH_TEXT, "petugas", "Prefix of the account name."),
         query("role", Values::OneOf(|| Role::ALL.map(Role::name).into()), "officer", "Only this role."),
+        query("within", Values::Text, "31", "Only accounts whose scope lies in this region or station."),
     ];
     SMS_ORIGIN: [
         header("Sms-Sender", Values::Text, "pengirim-1", "Identifies the sender, to limit wrong codes."),

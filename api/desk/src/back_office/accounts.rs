@@ -13,6 +13,7 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 use tally::account::Role;
 
+use super::account_search::Filter;
 use super::blocks::{Block, Field, Form, Kind, Row, Section, Table, columns};
 use super::failure::Failure;
 use super::frame::Frame;
@@ -34,6 +35,7 @@ const ROLES: [(&str, &str); 7] = [
     ("sms_gateway", "gerbang SMS"),
 ];
 
+const INACTIVE: &str = "Akun ini tidak aktif, jadi kartunya tidak dapat dipakai. Aktifkan dahulu.";
 const SCOPE_HINT: &str = "nama atau kode wilayah atau TPS; 0 = seluruh negeri";
 
 /// [`ROLES`], with the organiser's word for its officers.
@@ -59,24 +61,20 @@ async fn with_names(visitor: &Visitor, mut table: Table) -> Block {
     Block::Table(table)
 }
 
-fn path(visitor: &Visitor, limit: usize, next: &str) -> String {
-    let name = parameter("q", visitor.query_value("nama"));
-    let role = parameter("role", visitor.query_value("peran"));
-    format!("/api/v1/accounts?limit={limit}{name}{role}{}", parameter("next", next))
-}
-
 /// `GET /meja/akun`.
 pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
+    let filter = Filter::read(&visitor).await?;
     if let Some(file) = exports::requested(&visitor).await? {
         let split = |page: Accounts| (page.accounts, page.next);
-        let entries = exports::read_all(&visitor, |limit, next| path(&visitor, limit, next), split).await?;
+        let entries = exports::read_all(&visitor, |limit, next| filter.path(limit, next), split).await?;
         return file.write(&table(&visitor, &entries.rows), "akun", entries.index, entries.cut).await;
     }
-    let answer = visitor.client.read::<Accounts>(path(&visitor, PAGE, visitor.query_value("lanjut"))).await?;
+    let cursor = filter.skip_empty_pages(&visitor, visitor.query_value("lanjut")).await?;
+    let answer = visitor.client.read::<Accounts>(filter.path(PAGE, &cursor)).await?;
     let mut roles = vec![("", "Semua peran")];
     roles.extend(all_roles(&visitor));
     let fields = vec![
-        visitor.query_field("nama", "Awal nama").optional(),
+        visitor.query_field("nama", "Cari").optional().with_hint("awal nama akun, kode TPS, atau nama desa"),
         Field::choice("peran", "Peran", &roles, visitor.query_value("peran")),
     ];
     let mut blocks = vec![
@@ -154,10 +152,16 @@ pub(super) async fn create(posted: FormPost) -> Result<Response, Failure> {
 }
 
 /// If the admin typed the scope as a place name, returns a page on which the admin picks one of the matching places.
-/// `None` if the scope is a region or station code.
+/// `None` if the scope is the code of a region or station. Fails if no place has that code.
 async fn choose_scope(posted: &FormPost, kept: &[&str]) -> Result<Option<Response>, Failure> {
     let (visitor, text) = (&posted.visitor, posted.text("lingkup"));
     if !text.contains(char::is_alphabetic) {
+        if !text.is_empty() && text != posted.text("lingkup-tampil") && !places::exists(visitor, text).await?
+        {
+            return Err(Failure::bad_request(
+                "Tidak ada wilayah atau TPS dengan kode itu. Periksa kodenya, atau ketik namanya.",
+            ));
+        }
         return Ok(None);
     }
     let mut found = places::search(visitor, text).await?;
@@ -207,16 +211,19 @@ fn changes(account: &AccountEntry, roles: &[(&str, &str)]) -> Vec<Section> {
         Field::hidden("lingkup-tampil", &account.scope),
         Field::hidden("aktif-tampil", active),
     ];
-    let reset = vec![
-        Block::text(
-            "Kata sandi, kode lama, dan semua sesi tidak berlaku lagi. Pemilik masuk dengan kode baru.",
-        ),
-        step_form("atur-ulang", "Beri kode baru", Vec::new(), true),
-    ];
-    let end_sessions = vec![
-        Block::text("Semua perangkat yang masuk dengan akun ini harus masuk lagi."),
-        step_form("akhiri", "Akhiri semua sesi", Vec::new(), true),
-    ];
+    let reset = if account.active {
+        let text =
+            "Kata sandi, kode lama, dan semua sesi tidak berlaku lagi. Pemilik masuk dengan kode baru.";
+        vec![Block::text(text), step_form("atur-ulang", "Beri kode baru", Vec::new(), true)]
+    } else {
+        vec![Block::text(INACTIVE)]
+    };
+    let ended = if account.password {
+        "Semua perangkat yang masuk dengan akun ini harus masuk lagi."
+    } else {
+        "Akun ini tidak punya kata sandi. Pemilik yang sudah memakai kartunya perlu kode baru untuk masuk lagi."
+    };
+    let end_sessions = vec![Block::text(ended), step_form("akhiri", "Akhiri semua sesi", Vec::new(), true)];
     vec![
         Section::new("Ubah", vec![step_form("ubah", "Simpan", fields, false)]),
         Section::new("Atur ulang", reset),
@@ -252,6 +259,9 @@ pub(super) async fn change(Path(name): Path<String>, posted: FormPost) -> Result
             "akun-diubah"
         }
         "atur-ulang" => {
+            if !named(&posted.visitor, &name).await?.active {
+                return Err(Failure::bad_request(INACTIVE));
+            }
             let call = Call::new(Method::POST, format!("{api}/reset")).with_key(key)?;
             return card::issue(&posted.visitor, &call).await;
         }

@@ -7,6 +7,7 @@ use http::StatusCode;
 
 use super::blocks::{Block, Section};
 use super::frame::Frame;
+use super::urls::escaped;
 use crate::bodies::BodyError;
 
 /// An error to show instead of a page.
@@ -20,6 +21,8 @@ pub(super) struct Failure {
     /// The JSON pointers of the fields that have errors.
     pub(super) pointers: Vec<String>,
     pub(super) needs_sign_in: bool,
+    /// The page to open after that sign-in.
+    pub(super) wanted: Option<Box<str>>,
     /// Whether the submission may have been applied, or may still be. A retry must then reuse the idempotency key.
     pub(super) is_outcome_unknown: bool,
 }
@@ -43,6 +46,7 @@ impl Failure {
             places: Vec::new(),
             pointers: Vec::new(),
             needs_sign_in: false,
+            wanted: None,
             is_outcome_unknown: code.retryable(),
         }
     }
@@ -122,6 +126,7 @@ impl Failure {
                     places: places.chain(flags).collect(),
                     pointers,
                     needs_sign_in: false,
+                    wanted: None,
                     is_outcome_unknown: problem.retryable,
                 }
             }
@@ -170,7 +175,8 @@ impl From<ClientError> for Failure {
 impl IntoResponse for Failure {
     fn into_response(self) -> Response {
         if self.needs_sign_in {
-            return Redirect::to("/meja/masuk").into_response();
+            let wanted = self.wanted.map(|path| format!("?ke={}", escaped(&path))).unwrap_or_default();
+            return Redirect::to(&format!("/meja/masuk{wanted}")).into_response();
         }
         let mut blocks = vec![Block::Warning(self.detail)];
         blocks.extend(self.places.into_iter().map(Block::Text));

@@ -4,6 +4,7 @@
 //! It has no privileges of its own. Every read and write is an in-process API call with the session's token. It hides
 //! actions only for clarity; the API enforces permissions.
 
+mod account_search;
 mod accounts;
 mod audit;
 mod audit_labels;

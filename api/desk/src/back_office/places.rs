@@ -38,6 +38,14 @@ pub(super) async fn scope_name(client: &Client<InProcessTransport>, scope: &str)
     }
 }
 
+/// Whether a region or station has this code.
+pub(super) async fn exists(visitor: &Visitor, code: &str) -> Result<bool, Failure> {
+    let kind = if region_of(code) == code { "regions" } else { "stations" };
+    let place =
+        visitor.client.read::<serde::de::IgnoredAny>(format!("/api/v1/{kind}/{}", escaped(code))).await;
+    Ok(code == "0" || super::failure::optional(place)?.is_some())
+}
+
 /// The regions and stations that match `text`. Each label includes the place's parent regions. Places in the account's
 /// scope come first.
 pub(super) async fn search(visitor: &Visitor, text: &str) -> Result<Vec<Choice>, Failure> {

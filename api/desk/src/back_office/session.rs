@@ -33,10 +33,17 @@ impl FromRequestParts<BackOffice> for Visitor {
 
     async fn from_request_parts(parts: &mut Parts, desk: &BackOffice) -> Result<Self, Failure> {
         let here = parts.uri.path().to_owned();
-        let token = cookie(&parts.headers, SESSION_COOKIE).ok_or_else(Failure::signed_out)?.to_owned();
+        let wanted = (parts.method == http::Method::GET && here != "/meja/").then(|| here.as_str().into());
+        let returning = |mut failure: Failure| {
+            failure.wanted.clone_from(&wanted);
+            failure
+        };
+        let token = cookie(&parts.headers, SESSION_COOKIE)
+            .ok_or_else(|| returning(Failure::signed_out()))?
+            .to_owned();
         let csrf = proof_of(&token);
         let client = transport::client(&desk.routes, &parts.extensions, Some(token));
-        let account = client.me().await.map_err(Failure::from)?.value;
+        let account = client.me().await.map_err(|error| returning(error.into()))?.value;
         bodies::charge_to(&parts.extensions, &account.username);
         let scope_name = scope_name(&client, &account.scope).await;
         let host = parts.headers.get(http::header::HOST).and_then(|host| host.to_str().ok());

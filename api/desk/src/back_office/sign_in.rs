@@ -68,6 +68,10 @@ impl Attempt {
         ];
         form.groups.push(Group { heading: "Sudah pernah masuk".to_owned(), fields: known });
         form.groups.push(Group { heading: "Pertama kali, dengan kartu".to_owned(), fields: first });
+        // After a fault with a card, its half stays first, as on the page that the card has opened.
+        if !self.code.is_empty() {
+            form.groups.swap(1, 2);
+        }
         form
     }
 

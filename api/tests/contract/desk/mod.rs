@@ -47,8 +47,14 @@ async fn anonymous_request_redirects_to_sign_in() {
     let mut browser = Browser::new(&world.officer);
     for (path, _) in PAGES {
         let reply = browser.get(path).await;
-        assert_eq!((reply.status, reply.header("location")), (303, "/meja/masuk"), "{path}: {reply:?}");
+        assert!(
+            reply.status == 303 && reply.header("location").starts_with("/meja/masuk"),
+            "{path}: {reply:?}"
+        );
     }
+    let asked = browser.get("/meja/rekap").await;
+    let page = browser.get(asked.header("location")).await;
+    assert!(page.text.contains("action=\"/meja/masuk?ke=/meja/rekap\""), "{page:?}");
     let wrong = browser.sign_in("pembaca", "bukan kata sandinya").await;
     assert_eq!(wrong.status, 401);
     assert!(wrong.text.contains("tidak cocok") && !wrong.text.contains("bukan kata sandinya"), "{wrong:?}");

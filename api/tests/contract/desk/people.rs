@@ -42,6 +42,7 @@ async fn admin_manages_an_account_in_the_back_office() {
     let change = [("peran", "auditor"), ("lingkup", "3175"), ("aktif", "false")];
     assert_eq!(admin.fill(one, (one, "ubah"), &change).await.status, 303);
     assert!(admin.get(one).await.text.contains(">JAKARTA TIMUR<"));
+    assert_eq!(admin.fill(one, (one, "ubah"), &[("aktif", "true")]).await.status, 303);
     let reset = admin.fill(one, (one, "atur-ulang"), &[]).await;
     assert_ne!(between(&reset.text, "<p class=\"secret\"><code>", "<"), code);
     let unknown = admin.get("/meja/akun/tiada").await;
@@ -344,4 +345,42 @@ async fn invalid_query_or_failed_read_shows_an_error() {
     // The back office retries for several seconds before it fails, so use virtual time.
     tokio::time::pause();
     assert_eq!(auditor.get("/meja/").await.status, 503);
+}
+
+#[tokio::test]
+async fn account_is_found_by_its_name_station_or_village() {
+    let world = World::new().await;
+    world.read_names().await;
+    world.add_account("kpps-hilang", "officer", crate::world::STATION).await;
+    let mut admin = signed_in(&world, "admin").await;
+    for text in ["KPPS-Hil", "kpps-hilang%20", crate::world::STATION, "cibubur", "3175"] {
+        let page = admin.get(&format!("/meja/akun?nama={text}")).await.text;
+        assert!(
+            page.contains("/meja/akun/kpps-hilang") && !page.contains("/meja/akun/admin\""),
+            "{text}: {page}"
+        );
+    }
+    for text in ["malasari", "x", "tidak-ada"] {
+        let page = admin.get(&format!("/meja/akun?nama={text}")).await;
+        assert!(page.status == 200 && !page.text.contains("kpps-hilang"), "{text}: {page:?}");
+    }
+}
+
+#[tokio::test]
+async fn no_card_is_printed_that_cannot_work() {
+    let world = World::new().await;
+    let mut admin = signed_in(&world, "admin").await;
+    for scope in ["3175091001444", "317599"] {
+        let fields = [("akun", "baru"), ("peran", "officer"), ("lingkup", scope)];
+        let refused = admin.fill("/meja/akun", ("/meja/akun", "Buat akun"), &fields).await;
+        assert!(refused.status == 400 && refused.text.contains("dengan kode itu"), "{refused:?}");
+    }
+    let path = "/meja/akun/petugas";
+    let old = admin.get(path).await;
+    assert_eq!(
+        admin.fill(path, (path, "\"ubah\""), &[("aktif", "false"), ("lingkup", "")]).await.status,
+        303
+    );
+    assert!(!admin.get(path).await.text.contains("atur-ulang"));
+    assert_eq!(admin.answer(&old, (path, "atur-ulang"), &[]).await.status, 400);
 }
