@@ -37,8 +37,8 @@ impl Origin<'_> {
         let (theirs, their_epoch) = (next.cluster, next.epoch);
         if cluster != theirs {
             return Err(Failure::precondition(text!(
-                "{place}: berisi klaster {cluster}, bukan {theirs}; pilih tempat lain, atau bila klaster itu sudah berakhir, ganti situsnya dengan --take-over {cluster}",
-                "{place}: holds cluster {cluster}, not {theirs}; choose another place, or if that cluster has ended, replace its site with --take-over {cluster}"
+                "{place}: berisi klaster {cluster}, bukan {theirs}; pilih direktori atau awalan lain, atau bila klaster itu sudah berakhir, ganti situsnya dengan --take-over {cluster}",
+                "{place}: holds cluster {cluster}, not {theirs}; choose another directory or prefix, or if that cluster has ended, replace its site with --take-over {cluster}"
             )));
         }
         let text = text!(
