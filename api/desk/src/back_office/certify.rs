@@ -84,7 +84,10 @@ fn selection_form(
     let (contest, region) = (&contests.chosen, &place.code);
     let is_ready = |form: &&FormEntry| {
         let levels = steps::levels(visitor, form.certified_level.as_deref());
-        visitor.covers(&form.station) && !form.approval_pending && !levels.is_empty()
+        visitor.covers(&form.station)
+            && !form.approval_pending
+            && !steps::awaits_second_person(visitor, form)
+            && !levels.is_empty()
     };
     let rows = forms.iter().filter(is_ready).map(|form| Row {
         cells: vec![

@@ -137,8 +137,15 @@ fn render(
     blocks.extend(warning.map(Block::warning));
     let note =
         "Halaman ini tidak menerima foto. Formulir yang dikonfirmasi menunggu fotonya dari aplikasi entri.";
-    blocks.extend(contest.photo_required.then(|| Block::text(note)));
+    blocks.extend(
+        (contest.photo_required && (tally.attachments.is_empty() || !is_correction(visitor)))
+            .then(|| Block::text(note)),
+    );
     blocks.push(Block::Form(form));
+    blocks.push(Block::link(
+        format!("/meja/formulir/{}/{}", contest.id, station.code),
+        "Lihat formulir yang tersimpan",
+    ));
     let mut sections = vec![Section::new("", blocks)];
     if is_correction(visitor) && !tally.attachments.is_empty() {
         sections[0].side = Some(Side::Numbers);
@@ -185,12 +192,15 @@ pub(super) async fn send(
     let digest = hex(&Sha256::digest(form.to_string()));
     let confirmed = posted.text(CONFIRMATION).strip_prefix(&digest).unwrap_or_default();
     let mut confirm: Vec<String> = confirmed.split_whitespace().map(str::to_owned).collect();
-    // This page cannot upload photos. So the request promises that the required photos will be sent later.
-    if details.contest.photo_required && !confirm.is_empty() {
+    // This page cannot upload photos. A correction names the stored ones; otherwise the required photos must follow.
+    let needs_photos = details.contest.photo_required && !confirm.is_empty();
+    let stored = details.tally.attachments.iter().filter(|_| needs_photos && is_correction(&posted.visitor));
+    let attachments: Vec<&str> = stored.map(|photo| photo.sha256.as_str()).collect();
+    if needs_photos && attachments.is_empty() {
         confirm.push(PHOTOS_FOLLOW.to_string());
     }
     let kind = if is_rehearsal { CountKind::Rehearsal.name() } else { posted.text("jenis") };
-    let mut body = json!({ "form": form, "confirm": confirm, "reason": posted.text("alasan") });
+    let mut body = json!({ "form": form, "confirm": confirm, "attachments": attachments, "reason": posted.text("alasan") });
     if is_rehearsal || !is_correction(&posted.visitor) {
         body["count_kind"] = kind.into();
     }
@@ -220,7 +230,9 @@ pub(super) async fn send(
     let text = if faults.is_empty() { failure.text() } else { "Perbaiki kotak yang ditandai.".to_owned() };
     details.frame.notice = Some(Notice::error(text));
     // If the outcome is unknown, the retry must repeat the same request.
-    let attempt = if failure.is_outcome_unknown {
+    // The boxes of a correction hold the numbers that were shown, so they must never replace newer ones.
+    let is_outdated = is_correction(&posted.visitor) && shown::index_of(&details.tally) > index;
+    let attempt = if failure.is_outcome_unknown || is_outdated {
         let confirmation = (!confirmed.is_empty()).then(|| typed(CONFIRMATION));
         Attempt { key, revision, index, is_rehearsal, faults, confirmation }
     } else {

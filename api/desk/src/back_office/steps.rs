@@ -5,6 +5,7 @@ use api_contract::dto::forms::{FormEntry, Forms};
 use api_contract::dto::stations::TallyPage;
 use api_contract::limits::LIST_MAX;
 use api_site::web::level_words;
+use tally::account::CERTIFIER_FORMS_LEVEL;
 use tally::region::{Level, RegionCode};
 use tally::rules::{PHOTOS_FOLLOW, Severity};
 
@@ -42,10 +43,19 @@ pub(super) async fn lacks_photo(visitor: &Visitor, contest: &str, form: &FormEnt
     Ok(page.contest.photo_required && needs_awaited_photo(&tally))
 }
 
+pub(super) fn awaits_second_person(visitor: &Visitor, form: &FormEntry) -> bool {
+    visitor.is(&["certifier"]) && form.own && form.state == "reported"
+}
+
 /// What an account may do with a form's revision.
+#[expect(clippy::struct_excessive_bools, reason = "independent rights")]
 pub(super) struct Rights {
     pub(super) reads: bool,
     approves: bool,
+    /// Whether the account may type a form at the cluster's feature level.
+    enters: bool,
+    /// Whether a certifier has written the form, and nobody has checked it.
+    awaits_second_person: bool,
     /// Whether a required photo is missing. If so, the form cannot be certified.
     lacks_photo: bool,
 }
@@ -59,9 +69,18 @@ impl Rights {
             return Ok(None);
         }
         let lacks_photo = contest.photo_required && needs_awaited_photo(tally);
+        let enters = visitor.is(&["officer", "super_admin"])
+            || (visitor.is(&["certifier"])
+                && visitor.client.status().await?.value.level >= CERTIFIER_FORMS_LEVEL);
         let is_open = matches!(tally.state.as_str(), "reported" | "reviewed" | "disputed" | "held");
         if !is_open || !visitor.is(&["reviewer", "certifier", "super_admin"]) {
-            return Ok(Some(Self { reads: false, approves: false, lacks_photo }));
+            return Ok(Some(Self {
+                reads: false,
+                approves: false,
+                enters,
+                awaits_second_person: false,
+                lacks_photo,
+            }));
         }
         // Query the list of forms to learn whether this account reviewed or wrote the form. The form's history does not
         // identify accounts.
@@ -72,6 +91,8 @@ impl Rights {
         Ok(Some(Self {
             reads: visitor.is(&["reviewer", "super_admin"]) && entry.is_none_or(|form| !form.seen),
             approves: tally.approval_pending && entry.is_none_or(|form| !form.own),
+            enters,
+            awaits_second_person: entry.is_some_and(|form| awaits_second_person(visitor, form)),
             lacks_photo,
         }))
     }
@@ -83,6 +104,9 @@ impl Rights {
             "disputed" => "Formulir ini dapat disahkan setelah bacaan ketiga atau koreksi.",
             _ if tally.approval_pending => {
                 "Formulir ini dapat disahkan setelah orang kedua menyetujui koreksinya."
+            }
+            _ if self.awaits_second_person => {
+                "Angka ini dari Anda, jadi pemeriksa harus membacanya dahulu, atau pengesah lain mengesahkannya."
             }
             _ if self.lacks_photo => "Formulir ini dapat disahkan setelah fotonya tiba.",
             "reported" => {
@@ -99,7 +123,7 @@ impl Rights {
         let is_above = tally.certified_level.as_deref().is_some_and(|certified| {
             visitor.is(&["certifier"]) && levels(visitor, None).iter().all(|(level, _)| *level != certified)
         });
-        if visitor.is(&["officer", "certifier", "super_admin"]) && !is_above {
+        if self.enters && !is_above {
             let label = if tally.form.is_some() { "Koreksi angka" } else { "Isi formulir" };
             let correction = Link::new(format!("{address}/koreksi"), label);
             let mut links = Vec::from_iter((!visitor.is(&["officer"])).then_some(correction));
@@ -141,6 +165,7 @@ impl Rights {
         if matches!(tally.state.as_str(), "reported" | "reviewed" | "certified")
             && !tally.approval_pending
             && !self.lacks_photo
+            && !self.awaits_second_person
             && !levels.is_empty()
         {
             let level = Field::choice("tingkat", "Tingkat", &levels, "");

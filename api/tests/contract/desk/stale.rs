@@ -42,3 +42,22 @@ async fn list_certifies_no_form_that_has_changed_since() {
     assert_eq!(certifier.answer(&list, ("/meja/sahkan", "Sahkan yang dipilih"), &fields).await.status, 409);
     assert_eq!(world.stored(STATION).await["state"], "reported");
 }
+
+#[tokio::test]
+async fn old_correction_page_never_replaces_a_newer_form() {
+    let world = World::with_forms(&[(STATION, form())]).await;
+    let (mut certifier, path) =
+        (signed_in(&world, "pengesah").await, format!("/meja/formulir/ppwp/{STATION}/koreksi"));
+    let mut page = certifier.get(&path).await;
+    assert_eq!(
+        world.put(&world.token("petugas").await, STATION, 1, &crate::world::tally(&form())).await.status,
+        200
+    );
+    let boxes = super::work::boxes(&form());
+    let mut fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    fields.push(("alasan", "pleno"));
+    for _ in 0..2 {
+        page = certifier.answer(&page, (&path, "revisi"), &fields).await;
+        assert_eq!(page.status, 409, "{page:?}");
+    }
+}

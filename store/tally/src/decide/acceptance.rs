@@ -50,7 +50,7 @@ pub(super) fn accept(
     submission: &Submission,
 ) -> CommandResult {
     let count_kind = phase::count_kind(case, found, submission.count_kind)?;
-    check_submission(case, found, by, submission, draft.ledger.level)?;
+    check_submission(case, found, by, before, submission)?;
     let neighbours = case.rows.neighbourhood(found.contest.id, found.station.code.village())?;
     let no_neighbours = Neighbourhood::default();
     let digest = form_digest(&submission.form, found.contest);
@@ -234,16 +234,21 @@ fn check_submission(
     case: &Case<'_>,
     found: &TargetRows<'_>,
     by: &Account,
+    before: Option<&Tally>,
     submission: &Submission,
-    level: u32,
 ) -> Result<(), Refusal> {
     // An SMS typed by hand contains only the votes, so the other parts of the form may be missing.
     let by_sms = matches!(case.header.principal, Principal::Sms { .. });
-    let mut problems = form_problems(found, needs_whole_form(found, by) && !by_sms, &submission.form);
+    // A certifier may correct a form of an SMS or an import without completing it.
+    let keeps_whole = by.role == Role::Certifier
+        && !found.contest.partial_forms
+        && before.is_none_or(|before| !before.form.partial());
+    let mut problems =
+        form_problems(found, keeps_whole || (needs_whole_form(found, by) && !by_sms), &submission.form);
     if submission.reason.as_ref().is_some_and(|reason| reason.len() > REASON_BYTES_MAX) {
         problems.push(FormProblem::ReasonTooLong);
     }
-    if submission.attachments.len() > attachments_max(level) {
+    if submission.attachments.len() > attachments_max(case.ledger.level) {
         problems.push(FormProblem::TooManyAttachments);
     }
     refuse_if_any(problems)

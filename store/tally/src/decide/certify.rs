@@ -4,7 +4,7 @@
 //! Invariant: a certified form is not disputed, and not held out of the sums. It has its photo if one is required, and
 //! no unapproved large correction. No level certifies twice, and a lower level cannot certify after a higher one.
 
-use crate::account::{Account, Role, Scope};
+use crate::account::{Account, CERTIFIER_FORMS_LEVEL, Role, Scope};
 use crate::flag::Severity;
 use crate::outcome::Refusal;
 use crate::region::Level;
@@ -39,6 +39,11 @@ pub(super) fn decide(
     let photo_missing = found.contest.photo_required && confirmed && before.awaits_photos();
     if !higher || before.approval_pending || photo_missing {
         return Err(invalid_state(before));
+    }
+    // A certifier's own numbers need a second person: a reading that agrees, or another certifier.
+    let is_unchecked = before.author == by.id && before.state == TallyState::Reported;
+    if is_unchecked && by.role == Role::Certifier && case.ledger.level >= CERTIFIER_FORMS_LEVEL {
+        return Err(Refusal::SamePerson.into());
     }
     check_reason_text(reason)?;
     let after = Tally { certified: Some(level), ..before.clone() };
