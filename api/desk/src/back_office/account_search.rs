@@ -3,6 +3,7 @@
 use api_contract::dto::accounts::Accounts;
 use tally::account::Scope;
 
+use super::blocks::{Block, Link};
 use super::failure::Failure;
 use super::places;
 use super::urls::parameter;
@@ -10,9 +11,14 @@ use super::visitor::Visitor;
 
 /// The API scans 5,000 accounts for each call, so this many reach the last officer of the country.
 const CALLS_MAX: usize = 200;
+const NAME_CHARS_MIN: usize = 3;
 
 /// The parameters of `/api/v1/accounts` for the user's filter.
-pub(super) struct Filter(String);
+pub(super) struct Filter {
+    parameters: String,
+    /// The codes and names of the places that the text names. The list is of the first.
+    places: Vec<(String, String)>,
+}
 
 impl Filter {
     pub(super) async fn read(visitor: &Visitor) -> Result<Self, Failure> {
@@ -23,22 +29,25 @@ impl Filter {
                 visitor.client.read(format!("/api/v1/accounts?limit=1{by_name}")).await?.value;
             !named.accounts.is_empty() || named.next.is_some()
         };
-        let place = match Scope::parse(&text) {
-            _ if is_name => None,
-            Some(scope) => Some(scope.to_string()),
-            // A text that is too short for the search of places finds no account either.
-            None => places::search(visitor, &text)
-                .await
-                .unwrap_or_default()
-                .into_iter()
-                .next()
-                .map(|(code, _)| code),
-        };
-        Ok(Self(place.map_or(by_name, |code| parameter("within", &code)) + &role))
+        let is_place_name =
+            !is_name && Scope::parse(&text).is_none() && text.chars().count() >= NAME_CHARS_MIN;
+        let mut places = if is_place_name { places::search(visitor, &text).await? } else { Vec::new() };
+        places.retain(|(code, _)| visitor.covers(code));
+        let code = Scope::parse(&text).filter(|_| !is_name).map(|scope| scope.to_string());
+        let code = code.or_else(|| Some(places.first()?.0.clone()));
+        Ok(Self { parameters: code.map_or(by_name, |code| parameter("within", &code)) + &role, places })
+    }
+
+    /// Names the place that was chosen, and links to the others of that name.
+    pub(super) fn choices(&self) -> Vec<Block> {
+        let Some(((_, chosen), others)) = self.places.split_first() else { return Vec::new() };
+        let links = others.iter().map(|(code, name)| Link::new(format!("/meja/akun?nama={code}"), name));
+        let more = if others.is_empty() { "" } else { " Tempat lain yang cocok:" };
+        vec![Block::Text(format!("Akun di {chosen}.{more}")), Block::Links(links.collect())]
     }
 
     pub(super) fn path(&self, limit: usize, next: &str) -> String {
-        format!("/api/v1/accounts?limit={limit}{}{}", self.0, parameter("next", next))
+        format!("/api/v1/accounts?limit={limit}{}{}", self.parameters, parameter("next", next))
     }
 
     /// The cursor of the first page from `next` on that has an account, or of the last page.

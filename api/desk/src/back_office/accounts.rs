@@ -77,10 +77,9 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
         visitor.query_field("nama", "Cari").optional().with_hint("awal nama akun, kode TPS, atau nama desa"),
         Field::choice("peran", "Peran", &roles, visitor.query_value("peran")),
     ];
-    let mut blocks = vec![
-        Block::Form(Form::query("/meja/akun", fields)),
-        with_names(&visitor, table(&visitor, &answer.value.accounts)).await,
-    ];
+    let mut blocks = vec![Block::Form(Form::query("/meja/akun", fields))];
+    blocks.extend(filter.choices());
+    blocks.push(with_names(&visitor, table(&visitor, &answer.value.accounts)).await);
     blocks.extend(urls::next_page_link(&visitor, answer.value.next.as_deref()));
     blocks.push(exports::links(&visitor));
     let mut sections = vec![Section::new("", blocks)];

@@ -183,6 +183,9 @@ impl PendingWork {
         };
         let (id, region, reads) = (&contest.id, region_of(&visitor.account.scope), visitor.is(&["reviewer"]));
         for queue in queues.iter().filter(|queue| (queue.length)(progress) != Some(0)) {
+            if queue.page == CERTIFIED_BELOW.page && steps::levels(visitor, Some("district")).is_empty() {
+                continue;
+            }
             let path = format!("/api/v1/tallies/{id}?region={region}&limit={COUNTED_MAX}&{}", queue.filter);
             let Forms { mut forms, next, .. } = visitor.client.read::<Forms>(path).await?.value;
             forms.retain(
