@@ -10,7 +10,7 @@ use tally::ids::LogTime;
 
 use super::nodes::{Nodes, Reading};
 use super::writer::{LogWriter, after_backup};
-use crate::catalog::{Catalog, History, HistoryId, Lineage};
+use crate::catalog::{Catalog, History, HistoryId, Lineage, StoredBackup, parse_backup_name};
 use crate::log_files::LogFolder;
 use crate::medium::Medium;
 use crate::place::Place;
@@ -53,12 +53,22 @@ pub(crate) struct Follower<S, D: Medium> {
     pub(crate) lineage: Option<Lineage>,
     /// The history of the follower's last full backup.
     pub(crate) own: Option<HistoryId>,
+    /// The newest full backup whose end the cluster is known to have.
+    proved_backup: String,
     doubts: u32,
 }
 
 impl<S: Source, D: Medium> Follower<S, D> {
     pub(crate) fn new(sources: Vec<S>, place: Place<D>) -> Self {
-        Self { nodes: Nodes::new(sources), place, writer: None, lineage: None, own: None, doubts: 0 }
+        Self {
+            nodes: Nodes::new(sources),
+            place,
+            writer: None,
+            lineage: None,
+            own: None,
+            proved_backup: String::new(),
+            doubts: 0,
+        }
     }
 
     /// The history that it writes, and the newest stored entries.
@@ -82,6 +92,10 @@ impl<S: Source, D: Medium> Follower<S, D> {
     pub(crate) async fn round(&mut self, may_open: bool) -> Result<Step, Setback> {
         let reading = self.nodes.read(self.writer.as_ref().map(LogWriter::batch)).await;
         self.doubts = if matches!(reading, Reading::Behind(_)) { self.doubts + 1 } else { 0 };
+        let has_entries = matches!(&reading, Reading::Entries(batch) if !batch.entries.is_empty());
+        if has_entries && !self.has_newest_backup().await? {
+            self.close();
+        }
         let lineage = match (reading, &mut self.writer) {
             (Reading::Entries(batch), Some(writer)) => {
                 writer.append(&batch).await?;
@@ -102,6 +116,28 @@ impl<S: Source, D: Medium> Follower<S, D> {
         if may_open { self.open(lineage).await } else { Ok(Step::Waiting) }
     }
 
+    /// Whether the cluster has the end of the open history's newest full backup. A clone may have added one since the
+    /// log was opened.
+    async fn has_newest_backup(&mut self) -> Result<bool, Setback> {
+        let Some((id, batch)) = self.position() else { return Ok(true) };
+        let lineage = Lineage { cluster: batch.cluster, epoch: batch.epoch };
+        let backups = self.place.files("backups").await?.into_iter().filter_map(|(file, _)| {
+            let name = file.strip_suffix(".manifest")?;
+            let (history, link) = parse_backup_name(name, None);
+            (history == id).then(|| StoredBackup { id: name.to_owned(), link, summary: None })
+        });
+        let newest = backups.max_by_key(|backup| backup.link.id.index);
+        let Some(newest) = newest.filter(|backup| backup.id != self.proved_backup) else { return Ok(true) };
+        let name = newest.id.clone();
+        let catalog =
+            Catalog { histories: [(id, History { backups: vec![newest], ..History::new(id) })].into() };
+        let is_continued = self.continued(&catalog, lineage, Some(id)).await?.is_some();
+        if is_continued {
+            self.proved_backup = name;
+        }
+        Ok(is_continued)
+    }
+
     async fn open(&mut self, lineage: Lineage) -> Result<Step, Setback> {
         let mut place = self.place.afresh()?;
         place.fetch_manifests().await?;
@@ -111,7 +147,7 @@ impl<S: Source, D: Medium> Follower<S, D> {
         }
         let directory = place.open().await?;
         let catalog = place.catalog(&directory).await?;
-        let Some(history) = self.continued(&catalog, lineage).await? else {
+        let Some(history) = self.continued(&catalog, lineage, self.own).await? else {
             return Ok(Step::NeedsFullBackup);
         };
         let newest = history.backups.last().and_then(|backup| Some((backup.link, backup.summary?)));
@@ -141,13 +177,14 @@ impl<S: Source, D: Medium> Follower<S, D> {
         &self,
         catalog: &'a Catalog,
         lineage: Lineage,
+        own: Option<HistoryId>,
     ) -> Result<Option<&'a History>, Setback> {
         let mut outcome = Err(Failure::unavailable(String::new()));
         for source in self.nodes.in_turn() {
             match source.standing(lineage, catalog).await {
                 Ok(standing) => {
                     standing.refuse_other_cluster(catalog).map_err(Setback::Final)?;
-                    if let Some(history) = standing.continued(catalog, self.own) {
+                    if let Some(history) = standing.continued(catalog, own) {
                         return Ok(Some(history));
                     }
                     outcome = Ok(None);

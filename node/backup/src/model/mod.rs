@@ -35,9 +35,13 @@ fn seeds() -> Range<u64> {
 
 #[test]
 fn no_story_loses_a_form_or_overstates_a_backup() {
-    for seed in seeds() {
-        assert!(catch_unwind(|| tell(seed)).is_ok(), "repeat it with RAKIT_MODEL_SEED={seed}");
-    }
+    let failed: Vec<u64> = seeds().filter(|seed| catch_unwind(|| tell(*seed)).is_err()).collect();
+    assert!(failed.is_empty(), "repeat one of {failed:?} with RAKIT_MODEL_SEED");
+}
+
+#[test]
+fn follower_of_a_clone_leaves_the_history_once_the_original_has_backed_up() {
+    [219, 2_538].into_iter().for_each(tell);
 }
 
 #[test]
