@@ -96,7 +96,7 @@ pub fn start(
     let cluster = started.map_err(|error| Failure::precondition(error.to_string()))?;
     let attachments =
         AttachmentStore::start(cluster.clone(), scratch.clone(), settings, runtimes.bucket.handle());
-    let acme = crate::acme::start(settings, &cluster, tls, runtimes.ops.handle())?;
+    let (acme, renewals) = crate::acme::open(settings, &cluster, tls)?.unzip();
     let gateway = Gateway::new(cluster.clone(), attachments, Arc::clone(tls), settings).with_acme(acme);
     let (stopping, stop) = watch::channel(false);
     let (stopping_ops, stop_ops) = watch::channel(false);
@@ -138,6 +138,8 @@ pub fn start(
         stop,
     };
     let (api, servers) = listeners.serve(bound.public, bound.officer, runtimes)?;
+    // The authority sends its challenge at once, so no order may begin before port 80 is served.
+    drop(renewals.map(|renewals| runtimes.ops.spawn(renewals)));
     let calls = if ops_is_local { api::ops_router_on_loopback(&api) } else { api::ops_router(&api) };
     let own_port = listeners.ops(bound.ops, &api).run(calls, stopped(stop_ops.clone()));
     let peer_port = serve_forwarded(

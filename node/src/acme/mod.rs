@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::Cluster;
+use futures_util::future::BoxFuture;
 use instant_acme::Error;
 use node_setup::failure::Failure;
 use node_setup::settings::Settings;
@@ -17,7 +18,6 @@ use node_setup::tls::issued::IssuedCertificate;
 use node_setup::tls::live::LiveTls;
 use node_setup::tls::validity::now_s;
 use store::RocksEngine;
-use tokio::runtime::Handle;
 use tokio::time::timeout;
 
 use authority::Authority;
@@ -35,21 +35,20 @@ const WINDOW_MAX: Duration = Duration::from_mins(1);
 /// The authority's text is cut to this many characters in the record.
 const CAUSE_CHARACTERS_MAX: usize = 500;
 
-/// Starts the task that keeps the certificate. Returns `None` without `acme.directory`, and on an edge.
-pub(crate) fn start(
+/// Also returns the task that keeps the certificate. `None` without `acme.directory`, and on an edge.
+pub(crate) fn open(
     settings: &Settings,
     cluster: &Cluster<RocksEngine>,
     tls: &Arc<LiveTls>,
-    runtime: &Handle,
-) -> Result<Option<Arc<Replica>>, Failure> {
+) -> Result<Option<(Arc<Replica>, BoxFuture<'static, ()>)>, Failure> {
     let directory = settings.acme.directory.as_ref().filter(|_| !cluster.settings().edge);
     let Some((directory, name)) = directory.zip(settings.tls.common_dns_name()) else { return Ok(None) };
     let authority =
         Authority::new(directory, node_client::web::transport(directory, settings.acme.ca.as_deref())?);
     let replica = Arc::new(Replica::open(&settings.node.data, &name, cluster.clone(), Arc::clone(tls)));
     let run = |(replica, authority)| keep(replica, authority);
-    runtime.spawn(api_http::supervise("acme", (Arc::clone(&replica), authority), run));
-    Ok(Some(replica))
+    let task = api_http::supervise("acme", (Arc::clone(&replica), authority), run);
+    Ok(Some((replica, Box::pin(task))))
 }
 
 async fn keep(replica: Arc<Replica>, authority: Authority) {

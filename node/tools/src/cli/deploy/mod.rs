@@ -389,6 +389,17 @@ impl Deployment<'_> {
                 .note(&text!("{host}: menunggu pemindai virus", "{host}: waiting for the virus scanner"));
             scanner::start(&Machine::new(host), &block_on(poller.pick(Some(member.id)))?)?;
         }
+        // The first backup should have the certificate of the public name. Without one, the report says why.
+        within(HEALTH_MAX, || {
+            let answers = members::poll(&self.operator)?;
+            let lacks = answers
+                .nodes
+                .values()
+                .filter_map(|node| node.signals.as_ref())
+                .any(|signals| signals.certificate_missing);
+            if lacks { Err(Failure::unavailable("")) } else { Ok(()) }
+        })
+        .ok();
         self.output.note(&text!("menunggu cadangan", "waiting for the backups"));
         backups::start(&members, &self.arguments.directory, &self.operator)
     }
