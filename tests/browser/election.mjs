@@ -5,6 +5,7 @@
 // FOLDER keeps the phones between the steps. HOME is the operator's directory.
 
 import { X509Certificate } from "node:crypto";
+import { lookup } from "node:dns/promises";
 import { mkdirSync, readFileSync } from "node:fs";
 import https from "node:https";
 import { numbers, Phone } from "./phone.mjs";
@@ -24,11 +25,17 @@ export function form(first) {
 }
 
 /** Resolves with the response once its head has arrived. It tries each address of the name until one connects. */
-export function request(path, { body, ...options } = {}) {
-  return new Promise((resolve, reject) => {
-    const all = { ca: readFileSync(`${home}/root.pem`), agent: false, localAddress: ownAddress, autoSelectFamily: true, ...options };
-    https.request(SITE + path, all, resolve).on("error", reject).end(body);
-  });
+export async function request(path, { body, ...options } = {}) {
+  // Node.js does not move on by itself from a socket with a local address.
+  const addresses = await lookup(new URL(SITE).hostname, { all: true });
+  for (const [position, { address, family }] of addresses.entries()) {
+    const own = { ca: readFileSync(`${home}/root.pem`), agent: false, localAddress: ownAddress, lookup: (_name, _options, found) => found(null, address, family) };
+    try {
+      return await new Promise((resolve, reject) => https.request(SITE + path, { ...own, ...options }, resolve).on("error", reject).end(body));
+    } catch (error) {
+      if (error.syscall !== "connect" || position === addresses.length - 1) throw error;
+    }
+  }
 }
 
 export async function read(path) {

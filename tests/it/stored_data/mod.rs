@@ -132,6 +132,8 @@ async fn nodes_on(folder: &Path, stored: &[(String, &Value)]) -> Vec<Node> {
         let words = ["ca", "issue", "--dir", text(&authority), "--node", &id, "--host", "127.0.0.1", "--out"];
         rakit(words.into_iter().chain([text(&certificates)])).await.expect_code(0);
         node.environment.push(("RAKIT_LISTENERS_PEER_OVERRIDES".to_owned(), overrides.clone()));
+        // The data is old, and the tests' machine may have no time service to wait for.
+        node.environment.push(("RAKIT_WAIT_S".to_owned(), "0".to_owned()));
     }
     nodes
 }
