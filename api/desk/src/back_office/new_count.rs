@@ -122,19 +122,20 @@ fn render(
             "Formulir ini menggantikan semua angka sebelumnya dari TPS ini. Isi seperti tertulis di kertas.",
         ),
     };
-    let warning = if attempt.is_rehearsal {
-        Some("Selama latihan, formulir ini ditandai sebagai latihan, bukan menurut jenisnya.")
-    } else if tally.state == "certified" && visitor.is(&["certifier"]) {
-        Some(
-            "Formulir ini sudah disahkan. Sesudah diubah, formulir perlu disetujui orang kedua dan disahkan lagi.",
-        )
+    let rehearsal = (attempt.is_rehearsal && !is_correction(visitor))
+        .then_some("Selama latihan, formulir ini ditandai sebagai latihan, bukan menurut jenisnya.");
+    let certified = (tally.state == "certified").then_some(if visitor.is(&["certifier"]) {
+        "Formulir ini sudah disahkan. Sesudah diubah, formulir perlu disetujui orang kedua dan disahkan lagi."
     } else {
-        (tally.state == "certified")
-            .then_some("Formulir lama sudah disahkan. Pengesah harus menahannya lebih dahulu.")
-    };
+        "Formulir lama sudah disahkan. Pengesah harus menahannya lebih dahulu."
+    });
     let role = visitor.role_label(&visitor.account.role);
     let mut blocks = vec![Block::Text(format!("{text} Riwayatnya menyebut {role} sebagai pengisi."))];
-    blocks.extend(warning.map(Block::warning));
+    blocks.push(Block::link(
+        format!("/meja/formulir/{}/{}", contest.id, station.code),
+        "Lihat formulir yang tersimpan",
+    ));
+    blocks.extend(rehearsal.into_iter().chain(certified).map(Block::warning));
     let note =
         "Halaman ini tidak menerima foto. Formulir yang dikonfirmasi menunggu fotonya dari aplikasi entri.";
     blocks.extend(
@@ -142,10 +143,6 @@ fn render(
             .then(|| Block::text(note)),
     );
     blocks.push(Block::Form(form));
-    blocks.push(Block::link(
-        format!("/meja/formulir/{}/{}", contest.id, station.code),
-        "Lihat formulir yang tersimpan",
-    ));
     let mut sections = vec![Section::new("", blocks)];
     if is_correction(visitor) && !tally.attachments.is_empty() {
         sections[0].side = Some(Side::Numbers);
@@ -212,9 +209,15 @@ pub(super) async fn send(
     };
     let (index, names) =
         (shown::index(&posted)?, (details.contest.id.as_str(), details.station.code.as_str()));
+    // Saving the shown numbers again would only end the form's certification.
+    let is_unchanged = is_correction(&posted.visitor)
+        && shown::index_of(&details.tally) <= index
+        && form == json!(details.tally.form);
     let (failure, confirmation) =
         if let Err(failure) = shown::check(&posted.visitor, names, (index, key), |_| true).await {
             (failure, None)
+        } else if is_unchanged {
+            (Failure::bad_request("Tidak ada angka yang diubah, jadi tidak ada yang disimpan."), None)
         } else {
             let Err(error) = posted.visitor.client.call::<Value>(&call).await else {
                 return Ok(Redirect::to(&format!("/meja/formulir/{place}?pesan=disimpan")).into_response());

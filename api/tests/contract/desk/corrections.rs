@@ -27,6 +27,11 @@ async fn certifier_enters_a_missing_form_and_corrects_a_certified_one_under_that
     let mut corrected = form();
     (corrected["votes"]["100025"], corrected["votes"]["100026"]) =
         (form()["votes"]["100026"].clone(), form()["votes"]["100025"].clone());
+    let (path, same) = (format!("/meja/formulir/ppwp/{STATION}/koreksi"), boxes(&form()));
+    let mut fields: Vec<_> = same.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    fields.push(("alasan", "Tanpa perubahan"));
+    assert_eq!(certifier.fill(&path, (&path, "revisi"), &fields).await.status, 400);
+    assert_eq!(world.stored(STATION).await["state"], "certified");
     let boxes = boxes(&corrected);
     let mut fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
     fields.push(("alasan", "Hasil pleno PPK"));

@@ -286,8 +286,8 @@ fn point_lines(checked: &CheckedState) -> String {
     }
     if checked.ledger().master_data.rehearsal.is_some() {
         lines += &text!(
-            "pada titik ini latihan sedang berjalan; akhiri dengan `rakit rehearsal end` sebelum penghitungan\n",
-            "a rehearsal is running at this point; run `rakit rehearsal end` before the count\n"
+            "pada titik ini latihan sedang berjalan; latihan berakhir pada hari pemungutan suara, atau tanpa hari itu dengan `rakit rehearsal end`\n",
+            "a rehearsal is running at this point; it ends on the poll day, or without one by `rakit rehearsal end`\n"
         );
     }
     lines
