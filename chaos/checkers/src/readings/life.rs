@@ -16,7 +16,7 @@ pub enum Role {
     Officer,
     /// Enters second readings.
     Reviewer,
-    /// Puts forms on hold, and releases, approves and certifies them.
+    /// Puts forms on hold, and releases, approves and certifies them, at every level. From feature level 11 on, also writes them.
     Certifier,
     /// Has the rights of all other roles.
     Chief,
@@ -91,6 +91,13 @@ pub enum Refusal {
     ReasonMissing,
 }
 
+impl FormStepRequest {
+    /// Whether it is a certifier's form, which a cluster below feature level 11 forbids.
+    pub fn needs_level_11(&self) -> bool {
+        self.role == Role::Certifier && matches!(self.action, FormAction::Write { .. })
+    }
+}
+
 impl Refusal {
     /// Its code on the wire.
     pub const fn code(self) -> &'static str {
@@ -155,7 +162,7 @@ impl Form {
     }
 }
 
-/// Whether `role` permits `action`, whatever the state of the form.
+/// Whether `role` permits `action`, whatever the state of the form and the feature level.
 pub const fn may_take(role: Role, action: FormAction) -> bool {
     match action {
         FormAction::Write { .. } => matches!(role, Role::Officer | Role::Chief),
@@ -175,11 +182,15 @@ pub fn next(
     asked: &FormStepRequest,
     large: LargeChangeRule,
 ) -> Result<(Form, &'static str), Refusal> {
-    if !may_take(asked.role, asked.action) {
+    let is_certifier = asked.role == Role::Certifier;
+    if !may_take(asked.role, asked.action) && !asked.needs_level_11() {
         return Err(Refusal::Forbidden);
     }
     if asked.seen != before.map_or(0, |form| form.revision) {
         return Err(Refusal::Stale);
+    }
+    if is_certifier && matches!(asked.action, FormAction::Write { reason: false, .. }) {
+        return Err(Refusal::ReasonMissing);
     }
     let Some(form) = before else {
         let FormAction::Write { value, .. } = asked.action else { return Err(Refusal::Stale) };
@@ -187,7 +198,7 @@ pub fn next(
     };
     match asked.action {
         FormAction::Write { value, reason } => match (form.state(), form.certified) {
-            ("certified", _) => Err(Refusal::State),
+            ("certified", _) if !is_certifier => Err(Refusal::State),
             (_, Some(_)) if !reason => Err(Refusal::ReasonMissing),
             _ => Ok((Form::written(before, asked.by, value, Readings::One, large), "correction")),
         },
@@ -205,10 +216,12 @@ pub fn next(
                 "certified" => form.certified.is_some_and(|certified| level < certified),
                 _ => false,
             };
-            if higher && !form.pending {
-                Ok((Form { certified: Some(level), ..*form }, "certification"))
-            } else {
+            if !higher || form.pending {
                 Err(Refusal::State)
+            } else if is_certifier && form.author == asked.by && form.state() == "reported" {
+                Err(Refusal::SamePerson)
+            } else {
+                Ok((Form { certified: Some(level), ..*form }, "certification"))
             }
         }
     }
@@ -313,6 +326,16 @@ mod tests {
         assert_eq!(then(&[held, correct(1, true), chief(2, FormAction::Approve)]), Err(Refusal::SamePerson));
         let approve = asked(4, Role::Certifier, 2, FormAction::Approve);
         assert_eq!(then(&[held, correct(1, true), release, approve, certify]), Ok("certified"));
+    }
+
+    #[test]
+    fn certifier_writes_with_a_reason_and_needs_a_second_person() {
+        let write = |seen, reason| asked(4, Role::Certifier, seen, FormAction::Write { value: 12, reason });
+        let certify = asked(4, Role::Certifier, 1, FormAction::Certify(Level::District));
+        assert_eq!(through(&[write(0, false)]), Err(Refusal::ReasonMissing));
+        assert_eq!(through(&[write(0, true), certify]), Err(Refusal::SamePerson));
+        assert_eq!(through(&[write(0, true), reads(2, 1, 12), certify]), Ok("certified"));
+        assert_eq!(through(&[report(), certify, write(1, true)]), Ok("reported"));
     }
 
     #[test]

@@ -175,7 +175,8 @@ impl MatchedHistory {
         let again = code == Refusal::SamePerson.code()
             && matches!(refused.asked.action, FormAction::Read { .. })
             && taken().take(last).any(has_read);
-        (!again && !stood.iter().any(explains))
+        let is_below_level = refused.asked.needs_level_11() && code == Refusal::Forbidden.code();
+        (!again && !is_below_level && !stood.iter().any(explains))
             .then(|| format!("{:?} was refused ({code}), and the form was {stood:?}", refused.asked))
     }
 }
