@@ -35,12 +35,14 @@ const WINDOW_MAX: Duration = Duration::from_mins(1);
 /// The authority's text is cut to this many characters in the record.
 const CAUSE_CHARACTERS_MAX: usize = 500;
 
+type Task = BoxFuture<'static, ()>;
+
 /// Also returns the task that keeps the certificate. `None` without `acme.directory`, and on an edge.
 pub(crate) fn open(
     settings: &Settings,
     cluster: &Cluster<RocksEngine>,
     tls: &Arc<LiveTls>,
-) -> Result<Option<(Arc<Replica>, BoxFuture<'static, ()>)>, Failure> {
+) -> Result<Option<(Arc<Replica>, Task)>, Failure> {
     let directory = settings.acme.directory.as_ref().filter(|_| !cluster.settings().edge);
     let Some((directory, name)) = directory.zip(settings.tls.common_dns_name()) else { return Ok(None) };
     let authority =
