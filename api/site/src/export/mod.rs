@@ -7,6 +7,7 @@ mod csv_file;
 mod glyphs;
 mod pdf;
 mod pdf_columns;
+mod pdf_letters;
 pub mod region;
 mod sheet;
 mod workbook;

@@ -5,8 +5,8 @@
 #![expect(clippy::float_arithmetic, reason = "widths are points, not counts")]
 
 use super::glyphs::Weight;
-use super::pdf::width;
-use super::sheet::Sheet;
+use super::pdf_letters::width;
+use super::sheet::{Sheet, Value};
 use crate::wrap::wrap;
 
 /// The gap between columns, in points.
@@ -32,7 +32,7 @@ fn measure(sheet: &Sheet, position: usize) -> (f32, f32) {
     let heading = &sheet.columns[position].name;
     let mut wanted = width(Weight::Bold, heading);
     let mut least = longest_word(Weight::Bold, heading).max(wanted / HEADING_LINES).min(TEXT_MIN);
-    for text in sheet.rows.iter().filter_map(|row| row.get(position)).map(super::Value::shown) {
+    for text in sheet.rows.iter().filter_map(|row| row.get(position)).map(Value::shown) {
         let whole = width(Weight::Plain, &text);
         if whole > least {
             least = least.max(whole.min(TEXT_MIN)).max(longest_word(Weight::Plain, &text));

@@ -321,6 +321,16 @@ impl Story {
         serials_of_forms(past, u64::MAX).collect()
     }
 
+    /// Whether damage has destroyed a log file of `history`, and another copy of the cluster has since written past it.
+    fn is_overwritten(&self, history: HistoryId, state: &State) -> bool {
+        let is_passed = |path: &String| {
+            let Some(name) = path.strip_prefix(&format!("log/{history}/")) else { return false };
+            let is_whole = self.disk.read(path).unwrap().is_none_or(|file| !file.starts_with(b"x"));
+            is_whole || name[..20].parse::<u64>().unwrap() <= state.manifest().meta.applied.unwrap().index
+        };
+        self.nodes.len() > 1 && self.damaged.iter().any(is_passed)
+    }
+
     async fn check_promises(&mut self) {
         let told = self.told.join(" ");
         let histories = self.histories().await;
@@ -340,22 +350,10 @@ impl Story {
                     *history != state.history
                         && self.damaged.iter().any(|path| path.contains(&history.to_string()))
                 };
-                // Damage has destroyed the only copy, and another copy of the cluster has since written past that file.
-                let is_replaced = |history: &HistoryId| {
-                    let is_passed = |path: &String| {
-                        let Some(name) = path.strip_prefix(&format!("log/{history}/")) else { return false };
-                        let is_whole =
-                            self.disk.read(path).unwrap().is_none_or(|file| !file.starts_with(b"x"));
-                        is_whole
-                            || name[..20].parse::<u64>().unwrap()
-                                <= state.manifest().meta.applied.unwrap().index
-                    };
-                    self.nodes.len() > 1 && self.damaged.iter().any(is_passed)
-                };
                 let is_named = histories.iter().any(|history| {
                     warnings.contains(&format!("--history {history}"))
                         || is_hidden(history)
-                        || is_replaced(history)
+                        || self.is_overwritten(*history, state)
                 });
                 assert!(
                     is_named,
