@@ -68,7 +68,7 @@ impl Failure {
         Self::new(Code::BadRequest, "Isian tidak dapat dibaca. Buka halamannya lagi, lalu isi ulang.")
     }
 
-    /// A form is no longer as its page showed it.
+    /// A form has changed since its page was read.
     pub(super) fn changed() -> Self {
         Self::new(
             Code::InvalidState,

@@ -54,7 +54,7 @@ pub(super) struct Rights {
     approves: bool,
     /// Whether the account may type a form at the cluster's feature level.
     enters: bool,
-    /// Whether a certifier has written the form, and nobody has checked it.
+    /// Whether this certifier has written the form, and no reading agrees with it.
     awaits_second_person: bool,
     /// Whether a required photo is missing. If so, the form cannot be certified.
     lacks_photo: bool,

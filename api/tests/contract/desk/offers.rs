@@ -159,7 +159,7 @@ async fn three_differing_readings_stay_blind_and_reach_the_certifier() {
 }
 
 #[tokio::test]
-async fn each_level_finds_what_the_level_below_has_certified() {
+async fn certifier_queue_lists_forms_certified_at_a_lower_level() {
     let world = reported().await;
     world.add_account("ppk", "certifier", "317509").await;
     world.step("ppk", "certifications", STATION, 1, &json!({"reason": "pleno"})).await;
@@ -176,7 +176,7 @@ async fn each_level_finds_what_the_level_below_has_certified() {
 }
 
 #[tokio::test]
-async fn history_names_accounts_only_for_those_who_audit() {
+async fn history_names_accounts_only_for_auditors_and_super_admins() {
     let world = reported().await;
     world.add_account("ppk-rahasia", "certifier", "317509").await;
     world.add_account("bawaslu", "auditor", "0").await;
