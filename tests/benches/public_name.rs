@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ClientConnection, RootCertStore};
+use tests::files::text;
+use tests::follower::Follower;
 use tests::program;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpSocket;
@@ -130,10 +132,15 @@ async fn round(rakit: &Rakit, flood: Flood, seconds: u64) -> [f64; 3] {
 pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
     let shared = Rakit::start_alone(&arguments.dir, true).await;
     let separate = Rakit::start_alone(&arguments.dir, false).await;
+    // An installed voter has the continuous backup beside it.
+    let backups = shared.cluster.folder().join("backups");
+    let follower = Follower::start(&shared.cluster, text(&backups), &[]);
+    follower.follows().await;
     for rakit in [&shared, &separate] {
         rests(rakit.cluster.pid(0).expect("the node's process id")).await;
     }
-    report.note("https: one node; peer: one node with TLS on the listeners public and officer".to_owned());
+    let setup = "https: one node and its continuous backup; peer: one node with TLS on public and officer";
+    report.note(setup.to_owned());
     for flood in [Flood::None, Flood::Readers, Flood::Streams, Flood::Handshakes] {
         let (mut ours, mut theirs) = (Vec::new(), Vec::new());
         for _ in 0..arguments.rounds {
