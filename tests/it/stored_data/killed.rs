@@ -3,6 +3,7 @@
 use std::fs::{self, File};
 use std::path::Path;
 
+use futures_util::stream::{self, StreamExt as _};
 use kit::node::Node;
 use serde_json::Value;
 use tests::cluster::serve;
@@ -15,6 +16,8 @@ use tokio::process::Command;
 use super::{MOMENT, answers_as, node_on, nodes_on, unpack, unpack_part};
 
 const STRACE: &str = "/usr/bin/strace";
+/// A cluster spends most of its time waiting for an election.
+const CLUSTERS_AT_ONCE: usize = 3;
 
 async fn killed_nodes(release: &Release, folder: &Path) -> (Vec<Node>, Value) {
     let recorded = unpack_part(release, "killed", folder).await;
@@ -114,9 +117,9 @@ async fn survives_kill(release: &Release, is_stopped: bool, call: &str, step: u3
 #[ignore = "needs strace"]
 async fn fixtures_survive_a_kill_at_each_durable_step_of_the_move_to_segments() {
     require(&[STRACE]);
-    for (release, is_stopped) in
-        releases::all().iter().flat_map(|release| [(release, true), (release, false)])
-    {
+    let releases = releases::all();
+    let fixtures = releases.iter().flat_map(|release| [(release, true), (release, false)]);
+    let kill_at_each_step = async |(release, is_stopped): (&Release, bool)| {
         let mut kills = 0;
         for call in ["fsync", "fdatasync", "/^rename"] {
             let mut step = 1;
@@ -126,5 +129,6 @@ async fn fixtures_survive_a_kill_at_each_durable_step_of_the_move_to_segments() 
             }
         }
         assert!(kills >= 7, "{}: only {kills} steps were found", release.version);
-    }
+    };
+    stream::iter(fixtures).for_each_concurrent(CLUSTERS_AT_ONCE, &kill_at_each_step).await;
 }
