@@ -94,7 +94,7 @@ test: runner build-tests ## every crate: unit tests, simulation, old data and re
 	$(call run_tests,$(ARGS))
 
 acceptance: build-tests releases servers ## tests with browsers, proxies, scanner, object store, systemd, SMS and the last release
-	$(call run_tests,--ignore-default-filter -E 'binary_id(tests::it) - default() - group(long) - test(/^tidy::/) | test(kiosk_agrees_with_the_model)' $(ARGS))
+	$(call run_tests,--ignore-default-filter -E 'binary_id(tests::it) - default() - group(long) - test(/^tidy::/) | test(::script_of_the_)' $(ARGS))
 
 long: build-tests releases servers ## the longest tests, which `.ci/run` leaves out; ARGS="--partition count:1/2"
 	@.ci/setup long

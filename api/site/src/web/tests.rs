@@ -1,7 +1,9 @@
 //! Tests of the pages on the sample country.
 
+mod entry_checks;
 mod outlets;
 mod readers;
+mod script;
 
 use std::sync::Arc;
 

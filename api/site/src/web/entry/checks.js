@@ -119,7 +119,7 @@ function withinBallots({ at }) {
 }
 
 function rollIsRegister({ at }, contest, station) {
-  if (!Number.isInteger(station.registered)) return null;
+  if (!station.registered) return null;
   const [form, register] = [at("/registered/total"), station.registered];
   if (form === register) return null;
   const far = form * 2 > register * 3 || form * 100 < register * 67;
@@ -179,7 +179,8 @@ const RULES = [
 /** Runs all rules in order. Returns flags in the API's format. */
 export function check(values, contest, station) {
   const sheet = sheetOf(values);
-  return RULES.flatMap(([rule, judge]) => {
+  const exempt = (contest.exemptions ?? []).filter(({ region }) => region === "0" || station.code.startsWith(region)).map(({ rule }) => rule);
+  return RULES.filter(([rule]) => !exempt.includes(rule)).flatMap(([rule, judge]) => {
     try {
       const found = judge(sheet, contest, station);
       return found ? [{ rule, ...found }] : [];

@@ -11,8 +11,6 @@ mod wording;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::io::Write as _;
-use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use api_reads::fixture::ModelView;
@@ -28,6 +26,7 @@ use tally::region::RegionCode;
 use tally::sample::region;
 
 use self::model::Expected;
+use super::script;
 
 const SUBJECTS: [&str; 7] = ["ppwp", "pdpr", "pdpr-1101", "pdpr", "pkwkp-11", "pkwkp", "pdpr-1201"];
 const REGIONS: [&str; 7] = ["0", "11", "1101012001", "0", "1101012002", "1101", "12"];
@@ -90,17 +89,15 @@ fn every_outlet_agrees_with_the_model() {
     assert_eq!(seen.join(", "), all, "the histories must reach every situation");
 }
 
-/// Prints the kiosk's sheet for each pair of response and contest on standard input.
+/// The kiosk's sheet for a pair of response and contest.
 const KIOSK: &str = r#"
-import { readFileSync } from "node:fs";
 import { regionSheet, stationSheet } from "./src/web/kiosk/kiosk-sheet.js";
-const sheet = ([body, contest]) => body.station ? stationSheet({ code: body.station }, body, contest, []) : regionSheet(body, contest, []);
-console.log(JSON.stringify(JSON.parse(readFileSync(0)).map(sheet)));
+const answer = ([body, contest]) => body.station ? stationSheet({ code: body.station }, body, contest, []) : regionSheet(body, contest, []);
 "#;
 
 #[test]
 #[ignore = "needs node"]
-fn kiosk_agrees_with_the_model() {
+fn script_of_the_kiosk_agrees_with_the_model() {
     let cases = RefCell::new((Vec::new(), Vec::new()));
     for_each_case(|Case { view, id, code, mut expected }| {
         let contest = elections::find(&*view, &id).unwrap().unwrap();
@@ -121,12 +118,7 @@ fn kiosk_agrees_with_the_model() {
         cases.borrow_mut().extend([(json!([body, ballot]), expected)]);
     });
     let (inputs, expected): (Vec<Value>, Vec<Expected>) = cases.into_inner();
-    let mut node = Command::new("node");
-    node.args(["--input-type=module", "-e", KIOSK]).current_dir(std::env::var("CARGO_MANIFEST_DIR").unwrap());
-    let mut node = node.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-    node.stdin.take().unwrap().write_all(Value::from(inputs).to_string().as_bytes()).unwrap();
-    let sheets: Vec<Value> = serde_json::from_slice(&node.wait_with_output().unwrap().stdout).unwrap();
-    assert_eq!(sheets.len(), expected.len());
+    let sheets = script::answers(KIOSK, &inputs);
     for (sheet, expected) in sheets.iter().zip(&expected) {
         votes::kiosk(sheet, expected);
         if sheet["kind"] == "region" {
