@@ -167,8 +167,8 @@ export class Stage {
     return ask({ start: node });
   }
 
-  backup() {
-    return ask({ backup: true });
+  backup(name = true, photos = false) {
+    return ask({ backup: name, photos });
   }
 
   /** Starts other officers, who write until the nodes die. */

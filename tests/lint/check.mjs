@@ -11,7 +11,7 @@ import ts from "typescript";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 /** The length of `exempt.txt`. It only falls: a new file is never exempt. */
-const EXEMPT_COUNT = 115;
+const EXEMPT_COUNT = 105;
 
 const TYPE_OPTIONS = {
   allowJs: true,

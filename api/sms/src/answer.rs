@@ -185,7 +185,7 @@ impl Rejection {
             Self::Ballot(words) if words.is_empty() => "Tidak ada pemilihan di TPS ini yang bisa dikirim dengan SMS ketik. Hubungi PPK.",
             Self::RehearsalRuns => "Sekarang masa uji coba. Tambahkan kata UJI setelah kode, lalu kirim ulang.",
             Self::BeforePoll => "SMS ini dikirim sebelum hari pemungutan suara, jadi tidak dihitung. Kirim hasil sebenarnya setelah penghitungan selesai.",
-            Self::RehearsalOver => "Uji coba sudah selesai. Untuk hasil sebenarnya, kirim tanpa kata UJI, atau isi formulir baru di aplikasi.",
+            Self::RehearsalOver => "Uji coba sudah selesai. Untuk hasil sebenarnya, ketik tanpa kata UJI. Di aplikasi, tekan Akhiri latihan di HP ini.",
             Self::NothingToReplace => "TPS ini belum punya angka untuk diralat. Kirim ulang tanpa kata RALAT.",
             Self::WholeFormExists => "Formulir lengkap TPS ini sudah diterima, jadi SMS tidak diperlukan. Jika ada yang salah, koreksi lewat aplikasi atau PPK.",
             Self::Stale => "TPS ini sudah punya formulir lain. Buka aplikasi saat ada internet untuk membandingkannya.",

@@ -3,6 +3,7 @@
 import { numbers } from "../phone.mjs";
 import { equal, until } from "../stage.mjs";
 import { add, picture } from "./photos.mjs";
+import { look } from "./truth.mjs";
 
 async function amend(stage, action) {
   const [token, headers] = [await stage.token(0, stage.admin), { "idempotency-key": crypto.randomUUID() }];
@@ -79,9 +80,61 @@ async function aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts(stage) {
   await phone.page.reload();
   await phone.shows("menjadi draf");
   const drafts = await phone.stored("drafts");
-  equal(drafts.map((draft) => [draft.station, draft.values["/votes/100025"]]), [[second, "41"]], "the drafts");
-  equal((await phone.stored("photos")).map(({ id }) => id), drafts[0].photos, "the photos");
+  equal(drafts.map((draft) => [draft.station, draft.values["/votes/100025"]]), [[first, "41"], [second, "41"]], "the drafts");
   equal(await phone.stored("queue"), [], "the queue");
+  await phone.goto("tps", "ppwp", first);
+  await phone.page.locator(".place .code", { hasText: first }).waitFor();
+  await phone.tap("Hanya latihan, buang");
+  await phone.tap("Ya, buang");
+  await phone.page.getByRole("link", { name: "Isi formulir" }).waitFor();
+  equal((await phone.stored("photos")).map(({ id }) => id), drafts[1].photos, "the photos");
+  await phone.goto("tps", "ppwp", second);
+  await phone.tap("Hasil asli, periksa dan kirim");
+  await phone.shows("28 dari 28 kotak terisi");
+  await phone.page.getByText("menjadi draf").waitFor({ state: "detached" });
+  await phone.close();
+}
+
+/** The officer types the real numbers as a correction of the practice form. It leaves the cluster without a form. */
+async function practiceReceiptIsNotShownAfterTheEnd(stage) {
+  const [first] = stage.stations;
+  const phone = await rehearsingPhone(stage);
+  await sent(phone, first);
+  await phone.shows("Latihan, tidak dihitung");
+  await phone.tap("Kembali ke daftar TPS", "link");
+  await phone.shows("Diterima #");
+  stage.door.shut();
+  while ((await amend(stage, "end_rehearsal")) > 0);
+  await phone.blankForm("ppwp", first);
+  await phone.fillIn(numbers({ 100025: 42, 100026: 60, 100027: 40 }));
+  await phone.page.getByLabel(/Mengapa/).fill("Hasil asli.");
+  await phone.readBack();
+  await phone.send();
+  stage.door.reopen();
+  await phone.page.evaluate(() => dispatchEvent(new Event("online")));
+  await phone.shows("Isian ini tidak tercatat di server");
+  await look(phone, "draf-latihan");
+  equal(await phone.page.getByText("Diterima").count(), 0, "claims on the station's screen");
+  await phone.tap("Kembali ke daftar TPS", "link");
+  await phone.shows("Draf dari masa latihan");
+  equal(await phone.page.getByText("Diterima").count(), 0, "claims in the list");
+  await phone.close();
+}
+
+/** A tab is restored on the form. It leaves the cluster without a form. */
+async function practiceDraftIsNotInTheRealForm(stage) {
+  const [first] = stage.stations;
+  const phone = await rehearsingPhone(stage);
+  await phone.blankForm("ppwp", first);
+  await phone.fillIn(numbers({ 100025: 41, 100026: 60, 100027: 40 }));
+  await add(phone, await picture(phone.page, 900, 700));
+  while ((await amend(stage, "end_rehearsal")) > 0);
+  await phone.page.reload();
+  await phone.tap("Hanya latihan, buang");
+  await phone.tap("Ya, buang");
+  await phone.tap("Isi formulir", "link");
+  await phone.shows("0 dari 28 kotak terisi");
+  equal([await phone.stored("photos"), await phone.stored("drafts")], [[], []], "the practice input");
   await phone.close();
 }
 
@@ -161,4 +214,4 @@ async function offlinePhoneSendsNoRehearsalForm(stage) {
   await phone.close();
 }
 
-export const cases = { offlinePhoneSendsNoRehearsalForm, aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts, aWrongClockCostsNoRealForm, offlinePhoneKnowsThatThePollDayHasBegun, aWaitingFormEndsWithItsRehearsal };
+export const cases = { offlinePhoneSendsNoRehearsalForm, aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts, practiceReceiptIsNotShownAfterTheEnd, practiceDraftIsNotInTheRealForm, aWrongClockCostsNoRealForm, offlinePhoneKnowsThatThePollDayHasBegun, aWaitingFormEndsWithItsRehearsal };

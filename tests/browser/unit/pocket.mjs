@@ -1,69 +1,50 @@
-// The browser APIs that the queue needs: an in-memory database, an online network and a mock server. Import this before
-// the app's modules, which use some of these APIs on load.
+// The browser APIs that the app's logic needs: a database in memory, an online network and a mock server. Import this
+// before the app's modules, which use some of these APIs on load.
 
-const stores = new Map();
+import { IDBFactory, IDBKeyRange, IDBObjectStore } from "fake-indexeddb";
+
 /** Limits the database to this many photos. Over the limit, storing a photo fails as on a full phone. */
 export const space = { photosMax: Infinity };
-const keep = (value) => structuredClone(value);
+const photoIds = new Set();
 
-/** Answers a request of the database in a later turn, as a browser does. */
-function asked(transaction, answer) {
-  const request = { result: answer };
-  transaction.open += 1;
-  setImmediate(() => {
-    request.onsuccess?.();
-    transaction.open -= 1;
-    // Requests made in the next few ticks still belong to this transaction.
-    setImmediate(() => transaction.open === 0 && transaction.oncomplete?.());
-  });
-  return request;
-}
+const { put, delete: remove } = IDBObjectStore.prototype;
+IDBObjectStore.prototype.put = function (value) {
+  if (this.name === "photos" && !photoIds.has(value.id) && photoIds.size >= space.photosMax) throw new DOMException("full", "QuotaExceededError");
+  if (this.name === "photos") photoIds.add(value.id);
+  return put.call(this, value);
+};
+IDBObjectStore.prototype.delete = function (id) {
+  if (this.name === "photos") photoIds.delete(id);
+  return remove.call(this, id);
+};
 
-function storeIn(transaction, name) {
-  const rows = stores.get(name);
-  const within = ([id], range) => range === undefined || (id >= range.lower && id <= range.upper);
-  return {
-    get: (id) => asked(transaction, keep(rows.get(id))),
-    getAll: (range) => asked(transaction, [...rows].filter((row) => within(row, range)).map(([, value]) => keep(value))),
-    put: (value) => {
-      if (name === "photos" && !rows.has(value.id) && rows.size >= space.photosMax) throw new DOMException("full", "QuotaExceededError");
-      return asked(transaction, rows.set(value.id, keep(value)) && undefined);
+let connections = [];
+
+/** Gives the app another phone's storage. It opens the database again, as it does after a lost connection. */
+export function useStorage(factory) {
+  for (const request of connections) request.result.close();
+  connections = [];
+  globalThis.indexedDB = {
+    open(...words) {
+      connections.push(factory.open(...words));
+      return connections.at(-1);
     },
-    delete: (id) => asked(transaction, rows.delete(id) && undefined),
   };
 }
 
-const database = {
-  objectStoreNames: { contains: (name) => stores.has(name) },
-  createObjectStore: (name) => stores.set(name, new Map()),
-  transaction: () => {
-    const transaction = { open: 0, abort: () => undefined };
-    transaction.objectStore = (name) => storeIn(transaction, name);
-    return transaction;
-  },
-};
-
-function opening() {
-  const request = { result: database };
-  setImmediate(() => {
-    request.onupgradeneeded();
-    request.onsuccess();
-  });
-  return request;
+/** Empties the database. */
+export function wipe() {
+  photoIds.clear();
+  useStorage(new IDBFactory());
 }
 
 // A channel between tabs would keep the test from ending.
 delete globalThis.BroadcastChannel;
 const phone = {
-  indexedDB: { open: opening }, IDBKeyRange: { bound: (lower, upper) => ({ lower, upper }) }, navigator: { onLine: true }, location: { host: "entri.example" },
-  dispatchEvent: () => true, document: { querySelector: () => null },
+  IDBKeyRange, navigator: { onLine: true }, location: { host: "entri.example" }, dispatchEvent: () => true, document: { querySelector: () => null },
 };
 for (const [name, value] of Object.entries(phone)) Object.defineProperty(globalThis, name, { value, configurable: true, writable: true });
-
-/** Empties the database. */
-export function wipe() {
-  for (const rows of stores.values()) rows.clear();
-}
+wipe();
 
 /**
  * Installs a mock server: `answer({method, path, headers, body})` gives {status, body}, or a promise of it.

@@ -3,12 +3,12 @@
 import { serve, wipe } from "./pocket.mjs";
 import assert from "node:assert/strict";
 import test from "node:test";
-import { blank, withPhoto } from "../../../api/site/src/web/entry/drafts.js";
 import { drain, hope } from "../../../api/site/src/web/entry/drain.js";
-import { enqueue, queued, receiptsOf, takeBack } from "../../../api/site/src/web/entry/queue.js";
-import { askRehearsal } from "../../../api/site/src/web/entry/rehearsal.js";
+import { dispatch, readForm } from "../../../api/site/src/web/entry/forms.js";
+import { askStatus } from "../../../api/site/src/web/entry/status.js";
 import { read, write } from "../../../api/site/src/web/entry/store.js";
 import { FORM } from "./ballot.mjs";
+import { enqueue, queued, receiptsOf, type } from "./officer.mjs";
 
 const WORK = { account: "kpps", contest: "ppwp", kind: "report" };
 const PHOTO = "ab".repeat(32);
@@ -23,7 +23,7 @@ globalThis.setTimeout = () => 0;
 /** A draft for a new station, by a signed-in officer. */
 async function typed(station, more = {}) {
   await write("meta", { id: "session", username: WORK.account, role: "officer", token: "t" });
-  return { ...blank({ ...WORK, station }, { revision: 0, form: null }), observed_at: "2024-02-14T08:50:00Z", ...more };
+  return (await type({ ...WORK, station }, { observed_at: "2024-02-14T08:50:00Z", ...more })).draft;
 }
 
 async function sent(draft) {
@@ -39,11 +39,11 @@ test("a refused write gets a new key when sent again, even after a withdrawal", 
   const draft = await typed("1101012001001");
   const before = serve(() => LOCKED);
   assert.equal((await sent(draft)).state, "refused");
-  await enqueue(await read("drafts", draft.id), FORM);
+  await enqueue(draft, FORM);
   const { key } = await queued(draft);
-  assert.equal(await takeBack(draft.id), true);
+  assert.equal((await dispatch(draft, { type: "taken-back" })).write, null);
   const after = serve(() => taken(1));
-  assert.equal(await sent(await read("drafts", draft.id)), undefined);
+  assert.equal(await sent(draft), null);
   assert.deepEqual([keys(after), keys(before).includes(key)], [[key], false]);
 });
 
@@ -51,7 +51,8 @@ test("a write without a definite outcome keeps its key", async () => {
   const draft = await typed("1101012001002");
   const calls = serve(() => ({ status: 503, body: { code: "no-leader" } }));
   assert.equal((await sent(draft)).state, "sent");
-  assert.equal(await enqueue(draft, FORM), false, "while it is on its way it is not changed");
+  assert.equal(await enqueue(draft, FORM), true, "a second tap is the same write");
+  assert.equal(await enqueue(draft, { ...FORM, valid: 1 }), false, "while it is on its way it is not changed");
   await write("queue", { ...(await queued(draft)), not_before: 0 });
   const later = serve(() => taken(1));
   await drain();
@@ -67,14 +68,14 @@ test("correcting the clock does not delay a queued write", async () => {
   await write("queue", { ...(await queued(draft)), not_before: ahead, asked_until: ahead });
   serve(() => taken(1));
   await hope();
-  assert.equal(await queued(draft), undefined);
+  assert.equal(await queued(draft), null);
 });
 
 test("a photo that the phone cannot store is not added to the form", async () => {
-  const draft = await typed("1101012001007");
+  const editor = await type({ ...WORK, station: "1101012001007" });
   // A function cannot be stored, which simulates a photo on a full phone.
-  await assert.rejects(withPhoto(draft, { id: "foto", bytes: () => null }));
-  assert.deepEqual(draft.photos, []);
+  await assert.rejects(editor.change({ type: "photo-added", id: "foto" }, { id: "foto", bytes: () => null }));
+  assert.deepEqual([editor.draft.photos, (await readForm(editor.draft)).draft.photos], [[], []]);
 });
 
 test("a correction sends its reason without a confirmation; a first form sends none", async () => {
@@ -88,7 +89,7 @@ test("a correction sends its reason without a confirmation; a first form sends n
 /** Queues a draft as an older app does when it uploads the photo first. In the state "sent", the body names the photo. */
 async function queuedWithUploadFirst(draft, state) {
   await write("photos", { id: "foto", sha256: PHOTO, bytes: new ArrayBuffer(3), type: "image/jpeg" });
-  await enqueue({ ...draft, photos: [] }, FORM);
+  await enqueue(draft, FORM);
   const item = { ...(await queued(draft)), photos: ["foto"], state, body: null, key: null };
   const sealed = { body: JSON.stringify({ ...item.content, attachments: [PHOTO] }), key: "kunci lama", photo_bytes: 3 };
   await write("queue", state === "sent" ? { ...item, ...sealed } : item);
@@ -132,7 +133,7 @@ test("another officer's equal form does not remove an older app's photos from th
   serve(there([{ sha256: PHOTO }]));
   await queuedWithUploadFirst(draft, "sent");
   await drain();
-  assert.equal(await queued(draft), undefined);
+  assert.equal(await queued(draft), null);
   const [{ late, photos }] = await receiptsOf(draft);
   assert.deepEqual([late, photos], [true, { ids: ["foto"], state: "attached", bytes: 3 }]);
 });
@@ -141,15 +142,14 @@ test("a form does not wait behind a refused form", async () => {
   serve(() => LOCKED);
   assert.equal((await sent(await typed("1101012001008"))).state, "refused");
   serve(() => taken(1));
-  assert.equal(await sent(await typed("1101012001009")), undefined);
+  assert.equal(await sent(await typed("1101012001009")), null);
 });
 
 test("a form does not wait behind the photos of another form", async () => {
   wipe();
   const slow = await typed("1101012001010", { photos: ["lambat"] });
-  await write("photos", { id: "lambat", sha256: null, bytes: new ArrayBuffer(3), type: "image/jpeg" });
   serve(() => STATUS);
-  await askRehearsal("t");
+  await askStatus("t");
   await enqueue(slow, FORM);
   let draining;
   const finishUpload = await new Promise((began) => {
@@ -160,5 +160,5 @@ test("a form does not wait behind the photos of another form", async () => {
   const waiting = await sent(await typed("1101012001011"));
   finishUpload({ status: 201, body: { sha256: PHOTO } });
   await draining;
-  assert.deepEqual([waiting, (await receiptsOf(slow))[0].photos.state], [undefined, "attached"]);
+  assert.deepEqual([waiting, (await receiptsOf(slow))[0].photos.state], [null, "attached"]);
 });

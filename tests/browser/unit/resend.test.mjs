@@ -4,22 +4,20 @@ import { serve, space, wipe } from "./pocket.mjs";
 import assert from "node:assert/strict";
 import test from "node:test";
 import { COPIES_MAX, PHOTO_BYTES_MAX, trimCopies } from "../../../api/site/src/web/entry/copies.js";
-import { blank, withPhoto } from "../../../api/site/src/web/entry/drafts.js";
 import { drain, hope } from "../../../api/site/src/web/entry/drain.js";
-import { numbersLatest } from "../../../api/site/src/web/entry/knowledge.js";
-import { enqueue, queued, receiptsOf } from "../../../api/site/src/web/entry/queue.js";
-import { askRehearsal } from "../../../api/site/src/web/entry/rehearsal.js";
+import { refreshForm } from "../../../api/site/src/web/entry/knowledge.js";
 import { resendLost } from "../../../api/site/src/web/entry/resend.js";
 import { session } from "../../../api/site/src/web/entry/session.js";
+import { askStatus } from "../../../api/site/src/web/entry/status.js";
 import { readAll, write } from "../../../api/site/src/web/entry/store.js";
 import { FORM } from "./ballot.mjs";
 import { Cluster, now } from "./cluster.mjs";
+import { enqueue, photo, queued, receiptsOf, type } from "./officer.mjs";
 
 const STATION = "1101012001001";
 const WORK = { account: "kpps", contest: "ppwp", station: STATION, kind: "report" };
 /** Forms differ by this number. */
 const form = (valid) => ({ ...FORM, valid });
-const photo = (id) => ({ id, sha256: null, bytes: new TextEncoder().encode(id).buffer, type: "image/jpeg" });
 
 // The tests call `hope` where the app would wait for its timer.
 globalThis.setTimeout = () => 0;
@@ -36,7 +34,7 @@ function scenario(name, run) {
     empty = cluster.backup();
     calls = serve((call) => cluster.answer(call));
     await signIn("kpps");
-    await askRehearsal("kpps");
+    await askStatus("kpps");
     await run();
   });
 }
@@ -47,11 +45,10 @@ async function opened() {
 }
 
 /** Queues a form over the one that the cluster has. */
-async function typed(valid, { photos = [], ...more } = {}) {
+async function typed(valid, more) {
   const { revision, form: stored } = cluster.page(STATION);
-  const draft = { ...blank(WORK, { revision, form: stored }), reason: `alasan ${valid}`, observed_at: now(), ...more };
-  for (const id of photos) await withPhoto(draft, photo(id));
-  await enqueue(draft, form(valid));
+  await type(WORK, { base: { revision, form: stored }, reason: `alasan ${valid}`, observed_at: now(), ...more });
+  await enqueue(WORK, form(valid));
 }
 
 async function sent(valid, more) {
@@ -150,7 +147,7 @@ scenario("a form that was withdrawn after the restore is not revived", async () 
 scenario("a form that the phone saw withdrawn before the restore is not revived", async () => {
   await sent(1);
   cluster.withdraw(STATION);
-  await numbersLatest("ppwp", STATION);
+  await refreshForm(WORK);
   await restored();
   await assertNotSent(/Sebelumnya/);
 });
@@ -197,7 +194,8 @@ scenario("an overtaken form stays out when the next epoch loses the later form t
 scenario("a form that cannot be checked delays no other", async () => {
   await sent(1);
   const other = "1101012001002";
-  await enqueue(blank({ ...WORK, station: other }, { revision: 0, form: null }), form(2));
+  await type({ ...WORK, station: other });
+  await enqueue({ ...WORK, station: other }, form(2));
   await opened();
   await write("receipts", { ...(await last()), kept_at: 0 });
   serve((call) => (call.path.includes(other) ? { status: 503, body: { code: "unavailable" } } : cluster.answer(call)));
@@ -209,7 +207,7 @@ scenario("a form that a node of release 0.4.0 accepted returns after the next re
   cluster.restore(empty, "b");
   const backup = cluster.backup();
   delete cluster.state.status.earlier_clusters;
-  await askRehearsal("kpps");
+  await askStatus("kpps");
   await sent(1);
   await restored(backup, "c");
   assert.deepEqual(cluster.resent, [1]);
@@ -219,7 +217,7 @@ scenario("a form of one recovery returns in another recovery of the same data", 
   const recover = async (history) => {
     cluster.restore(empty, empty.status.cluster);
     cluster.state.status.history = history;
-    await askRehearsal("kpps");
+    await askStatus("kpps");
   };
   await recover("first");
   await sent(1);
@@ -232,7 +230,7 @@ scenario("a waiting correction follows the lost form that it corrects", async ()
   await sent(1);
   await typed(2);
   await restored();
-  assert.deepEqual([cluster.resent, cluster.page(STATION).form.valid, await queued(WORK)], [[1], 2, undefined]);
+  assert.deepEqual([cluster.resent, cluster.page(STATION).form.valid, await queued(WORK)], [[1], 2, null]);
 });
 
 scenario("a waiting correction does not replace another form with its revision", async () => {
@@ -255,7 +253,7 @@ scenario("a rehearsal's form is not sent, even if the phone did not mark it", as
 scenario("a rehearsal's form is not sent while that rehearsal still runs", async () => {
   cluster.state.status.rehearsal = 10;
   const backup = cluster.backup();
-  await askRehearsal("kpps");
+  await askStatus("kpps");
   await sent(1);
   await restored(backup);
   await assertNotSent(/isian latihan/);
@@ -385,7 +383,8 @@ scenario("a lost second reading is reported without fetching the form", async ()
   await cluster.store(STATION, { form: form(1) });
   const backup = cluster.backup();
   const work = { ...WORK, kind: "review" };
-  await enqueue(blank(work, { revision: 1, form: null }), form(1));
+  await type(work, { base: { revision: 1, form: null } });
+  await enqueue(work, form(1));
   await opened();
   await restored(cluster.backup());
   assert.equal((await receiptsOf(work))[0].lost, null);
@@ -402,10 +401,8 @@ scenario("a lost second reading is reported without fetching the form", async ()
 scenario("a full phone gives up copies for new photos, and says so after a restore", async () => {
   await sent(1, { photos: ["a", "b"] });
   space.photosMax = 2;
-  const draft = blank({ ...WORK, station: "1101012001002" }, { revision: 0, form: null });
-  await withPhoto(draft, photo("c"));
-  await withPhoto(draft, photo("d"));
-  await assert.rejects(withPhoto(draft, photo("e")), { name: "QuotaExceededError" });
+  const editor = await type({ ...WORK, station: "1101012001002" }, { photos: ["c", "d"] });
+  await assert.rejects(editor.change({ type: "photo-added", id: "e" }, photo("e")), { name: "QuotaExceededError" });
   space.photosMax = Infinity;
   assert.deepEqual((await readAll("photos")).map(({ id }) => id), ["c", "d"]);
   await restored();
@@ -418,10 +415,10 @@ scenario("the oldest copies go at the limits, but no receipt and no waiting phot
   for (let position = 0; position <= COPIES_MAX; position += 1) {
     const photos = states[position] && { ids: [`foto ${position}`], state: states[position], bytes: PHOTO_BYTES_MAX / 2 };
     if (photos) await write("photos", photo(photos.ids[0]));
-    await write("receipts", { id: `lain|${position}`, kept_at: position, copy: {}, photos });
+    await write("receipts", { id: `lain|ppwp|${position}|report|1`, account: "lain", contest: "ppwp", station: String(position), kind: "report", kept_at: position, copy: {}, photos });
   }
   await trimCopies();
   assert.deepEqual((await readAll("photos")).map(({ id }) => id), ["foto 0", "foto 2", "foto 3"]);
   const receipts = await readAll("receipts");
-  assert.deepEqual([receipts.length, receipts.filter(({ copy }) => !copy).map(({ id }) => id)], [COPIES_MAX + 1, ["lain|0"]]);
+  assert.deepEqual([receipts.length, receipts.filter(({ copy }) => !copy).map(({ id }) => id)], [COPIES_MAX + 1, ["lain|ppwp|0|report|1"]]);
 });

@@ -5,16 +5,16 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { changed, follow } from "../../../api/site/src/web/entry/bus.js";
-import { blank } from "../../../api/site/src/web/entry/drafts.js";
-import { enqueue, queued, update } from "../../../api/site/src/web/entry/queue.js";
+import { dispatch } from "../../../api/site/src/web/entry/forms.js";
 import { outcomeScreen } from "../../../api/site/src/web/entry/screen-outcome.js";
 import { write } from "../../../api/site/src/web/entry/store.js";
-import { CONTEST, FORM } from "./ballot.mjs";
+import { CONTEST, FORM, STATION } from "./ballot.mjs";
+import { enqueue, queued, type } from "./officer.mjs";
 
 const SESSION = { id: "session", username: "kpps", role: "officer", token: "t" };
-const STALE = { state: "refused", problem: { code: "stale-revision" } };
+const refuse = (item) => dispatch(item, { type: "refused", write: item, problem: { code: "stale-revision" } });
 /** More turns of the event loop than a screen needs to open, or to draw again. */
-const TURNS = 80;
+const TURNS = 200;
 
 /** An element that only keeps its text. */
 class Element {
@@ -28,14 +28,20 @@ class Element {
   replaceChildren(...children) {
     this.children = children;
   }
+  get textContent() {
+    return String(this);
+  }
+  set textContent(text) {
+    this.children = [text];
+  }
   toString() {
     return this.children.join(" ");
   }
 }
 
 const main = new Element();
-globalThis.document = { createElement: () => new Element(), getElementById: () => main };
-globalThis.scrollTo = () => undefined;
+globalThis.document = { createElement: () => new Element(), getElementById: (id) => (id === "utama" ? main : new Element()), addEventListener() {}, removeEventListener() {} };
+Object.assign(globalThis, { scrollTo() {}, addEventListener() {}, removeEventListener() {} });
 
 async function turns(count) {
   for (let done = 0; done < count; done += 1) await turn();
@@ -44,11 +50,11 @@ async function turns(count) {
 /** Queues a form as sent, and returns it with the context of its screen. */
 async function sentForm(station) {
   await write("meta", SESSION);
-  await write("answers", { id: "kpps|/contests/ppwp", value: CONTEST });
-  const draft = blank({ account: "kpps", contest: "ppwp", kind: "report", station }, { revision: 0, form: null });
-  await enqueue(draft, FORM);
-  const context = { session: SESSION, contest: "ppwp", station, alive: () => true, onLeave: (leave) => (context.leave = leave) };
-  return [await update(await queued(draft), { state: "sent" }), context];
+  const work = { account: "kpps", contest: "ppwp", kind: "report", station };
+  await type(work);
+  await enqueue(work, FORM);
+  const context = { work, contest: CONTEST, station: STATION, details: Promise.resolve(), alive: () => true, onLeave: (leave) => (context.leave = leave) };
+  return [(await dispatch(work, { type: "sending", write: await queued(work) })).write, context];
 }
 
 test("the outcome screen shows a refusal that arrives at any moment while it opens", async () => {
@@ -56,7 +62,7 @@ test("the outcome screen shows a refusal that arrives at any moment while it ope
   const missed = [];
   for (let delay = 0; delay < TURNS; delay += 1) {
     const [item, context] = await sentForm(String(1101012001001 + delay));
-    await Promise.all([outcomeScreen(context), turns(delay).then(() => update(item, STALE))]);
+    await Promise.all([outcomeScreen(context), turns(delay).then(() => refuse(item))]);
     await turns(TURNS);
     if (!String(main).includes("Sudah ada revisi lain")) missed.push([delay, String(main)]);
     context.leave();
@@ -69,17 +75,30 @@ test("a slow drawing of the outcome screen does not replace a newer one", async 
   serve(() => missing);
   const [item, context] = await sentForm("1101012002001");
   await outcomeScreen(context);
-  const slow = {};
-  serve(() => new Promise((resolve) => (slow.answer = resolve)));
-  await update(item, STALE);
+  const slow = [];
+  serve(() => new Promise((resolve) => slow.push(resolve)));
+  await refuse(item);
   await turns(TURNS);
   await write("queue", item);
   changed();
   await turns(TURNS);
-  slow.answer(missing);
+  for (const answer of slow) answer(missing);
   await turns(TURNS);
   assert.match(String(main), /Menunggu jawaban server/);
   context.leave();
+});
+
+test("the outcome screen opens while the server is silent", async () => {
+  const calls = [];
+  serve(() => new Promise((resolve) => calls.push(resolve)));
+  const [, context] = await sentForm("1101012003001");
+  main.replaceChildren();
+  await outcomeScreen(context);
+  assert.match(String(main), /Menunggu jawaban server/);
+  await turns(TURNS);
+  context.leave();
+  assert.equal(calls.length, 1);
+  calls[0]({ status: 404, body: {} });
 });
 
 test("a screen that is left while it opens stops listening", async () => {

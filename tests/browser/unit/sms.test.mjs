@@ -5,12 +5,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import test from "node:test";
 import { canonical } from "../../../api/site/src/web/entry/canonical.js";
-import { blank } from "../../../api/site/src/web/entry/drafts.js";
-import { enqueue, queued } from "../../../api/site/src/web/entry/queue.js";
+import { dispatch } from "../../../api/site/src/web/entry/forms.js";
 import { askSms, session, signedOut, signOut } from "../../../api/site/src/web/entry/session.js";
 import { linkOf, messagesOf } from "../../../api/site/src/web/entry/sms.js";
 import { write } from "../../../api/site/src/web/entry/store.js";
 import { FORM } from "./ballot.mjs";
+import { enqueue, queued, type } from "./officer.mjs";
 
 const GOLDEN = readFileSync(new URL("../../../docs/reference/sms.md", import.meta.url), "utf8").match(/^RK1\S+$/gm);
 const KEY = { account: 42, expires_day: 19800, secret: Buffer.from(Array.from({ length: 32 }, (_, byte) => byte)).toString("hex") };
@@ -19,7 +19,9 @@ const OBSERVED = "2024-02-14T08:30:00.000Z";
 
 /** A write as the app queues it, with the golden key and changes to its body. */
 async function item({ revision = 0, form = FORM, ...changes } = {}) {
-  await enqueue({ ...blank(WORK, { revision, form: null }), observed_at: OBSERVED }, form);
+  await dispatch(WORK, { type: "discarded" });
+  await type(WORK, { base: { revision, form: null }, observed_at: OBSERVED });
+  await enqueue(WORK, form);
   const made = await queued(WORK);
   return { ...made, key: "8e03978e-40d5-83e8-bc93-6894a57f9324", body: canonical({ ...JSON.parse(made.body), ...changes }) };
 }

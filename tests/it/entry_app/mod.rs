@@ -57,11 +57,15 @@ const ACCOUNTS: [[&str; 4]; 6] = [
 
 async fn cluster(environment: Vec<(String, String)>) -> Cluster {
     let cluster = Cluster::create(&std::env::temp_dir(), 3, environment, None).await;
-    let rows = ACCOUNTS.map(|row| row.join(",")).join("\n");
     cluster.load_tables(&regions_csv(&[VILLAGE, NEIGHBOUR_VILLAGE]), &contests()).await;
+    load_accounts(&cluster).await;
+    cluster
+}
+
+async fn load_accounts(cluster: &Cluster) {
+    let rows = ACCOUNTS.map(|row| row.join(",")).join("\n");
     let accounts = cluster.write("accounts.csv", &format!("username,password,role,scope\n{rows}\n"));
     cluster.rakit_json(&["import", "accounts", &accounts]).await.expect_code(0);
-    cluster
 }
 
 fn settings(cluster: &Cluster) -> Value {
@@ -112,13 +116,25 @@ async fn form_is_stored_exactly_once_despite_phone_outages() {
 
 #[tokio::test]
 #[ignore = "needs a browser and clamd"]
+async fn station_screen_shows_what_the_server_has() {
+    play_with_scanner("truth").await;
+}
+
+#[tokio::test]
+#[ignore = "needs a browser and clamd"]
+async fn app_answers_every_tap_on_a_weak_signal() {
+    play_with_scanner("weak-signal").await;
+}
+
+#[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn phone_sends_a_first_report_after_an_undone_import() {
     play("undo").await;
 }
 
 #[tokio::test]
 #[ignore = "needs a browser and clamd"]
-async fn phone_marks_rehearsal_forms_and_deletes_them_afterwards() {
+async fn phone_keeps_rehearsal_forms_out_of_the_real_count() {
     play("rehearsal").await;
 }
 

@@ -22,7 +22,8 @@ const STEPS: [(&str, &[&str]); 2] = [
         "Sebelum hari pemungutan suara, di tempat yang ada sinyal",
         &[
             "Periksa tanggal dan jam HP. Pakai HP yang akan Anda bawa ke TPS.",
-            "Pindai kode QR di kartu Anda. Pakai jendela peramban biasa, bukan penyamaran.",
+            "Pindai kode QR di kartu Anda. Pakai jendela peramban biasa, bukan penyamaran.\n\
+             Di iPhone, tekan dulu Bagikan, lalu Tambah ke Layar Utama, dan ketik kode di sana.",
             "Tekan Masuk. Anda tetap masuk selama 90 hari, juga sesudah latihan.\n\
              Kode hanya berlaku satu kali, jadi jangan tekan Keluar.",
             "Buka TPS Anda satu kali. Setelah itu aplikasi bisa dibuka tanpa sinyal.",

@@ -21,11 +21,23 @@ export function onChange(listener) {
   return () => listeners.delete(listener);
 }
 
-/** Draws a screen, and again on every change until the screen is left. Resolves after the first drawing. */
-export async function follow(context, draw) {
+/**
+ * Draws a screen from the phone's data, and again on every change until the screen is left. Resolves after the first
+ * drawing. `refresh` asks the server: now, and whenever the officer returns to the app or gets a network.
+ */
+export async function follow(context, draw, refresh) {
   await draw();
   if (!context.alive()) return;
-  context.onLeave(onChange(draw));
+  const ask = () => document.hidden || refresh();
+  addEventListener("online", ask);
+  document.addEventListener("visibilitychange", ask);
+  const stop = onChange(draw);
+  context.onLeave(() => {
+    stop();
+    removeEventListener("online", ask);
+    document.removeEventListener("visibilitychange", ask);
+  });
   // The last change of a form, such as its receipt, may have come after the first drawing read the database.
   void draw();
+  void refresh();
 }

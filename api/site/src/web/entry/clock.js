@@ -7,10 +7,15 @@ const ABSENCE_MS_MAX = 60 * 24 * 60 * 60 * 1000;
 
 /** {at, offsetMs}: the server's time at its last response, and the phone's offset then. */
 let known = null;
-try {
-  known = JSON.parse(localStorage.getItem(KEY));
-} catch {
-  // Without storage, wait for a response.
+
+/** Another tab may have had a later response. */
+function lastKnown() {
+  try {
+    return JSON.parse(localStorage.getItem(KEY)) ?? known;
+  } catch {
+    // A worker has no such storage.
+    return known;
+  }
 }
 
 /** Records the `Date` header of a response. */
@@ -26,12 +31,13 @@ export function noteServerTime(date) {
 }
 
 export function clockIsWrong() {
-  if (!known) return false;
-  const sinceMs = Date.now() - known.at;
-  return Math.abs(known.offsetMs) > OFFSET_MS_MAX || sinceMs < -OFFSET_MS_MAX || sinceMs > ABSENCE_MS_MAX;
+  const last = lastKnown();
+  if (!last) return false;
+  const sinceMs = Date.now() - last.at;
+  return Math.abs(last.offsetMs) > OFFSET_MS_MAX || sinceMs < -OFFSET_MS_MAX || sinceMs > ABSENCE_MS_MAX;
 }
 
 /** The time for `observed_at`. A wrong one would get an honest form a public flag (R28), so it is left out. */
 export function observedNow() {
-  return clockIsWrong() ? null : new Date().toISOString();
+  return clockIsWrong() ? null : new Date(Date.now()).toISOString();
 }

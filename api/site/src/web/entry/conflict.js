@@ -1,19 +1,16 @@
 // Lets the officer choose between a refused write and the stored form. The app loads this file at the first conflict.
 
 import { button, h, notice } from "./dom.js";
-import { discard, draft as draftOf, partial, reasonFor, save } from "./drafts.js";
 import { COUNT_KINDS } from "./form-kind.js";
-import { takeBack } from "./queue.js";
+import { partial } from "./form-state.js";
+import { dispatch } from "./forms.js";
 import { boxesOf, numberAt, valuesOf } from "./shape.js";
 import { grouped } from "./words.js";
 
 /** Shows the differences between a refused write and the form `latest`, and offers to correct that. */
 export function comparison(work, contest, item, latest) {
   const rebase = async () => {
-    const draft = await draftOf(work);
-    if (!draft || !(await takeBack(item.id))) return;
-    // After an undo, the write is the same as the refused one. It needs a new key, or the server replays the refusal.
-    await save({ ...draft, attempt: (draft.attempt ?? 0) + 1, reason: draft.reason || reasonFor(latest.form), base: { revision: latest.revision, form: latest.form } });
+    await dispatch(work, { type: "rebased" });
     // Open the form, because a correction needs a reason.
     location.hash = `#/isi/${work.contest}/${work.station}`;
   };
@@ -31,9 +28,7 @@ export function comparison(work, contest, item, latest) {
   const rows = different.map((box) => h("tr", {}, h("th", { scope: "row" }, box.name), h("td", {}, grouped(numberAt(theirs, box.pointer) ?? 0)), h("td", {}, grouped(numberAt(ours, box.pointer) ?? 0))));
   const upon = button(`Jadikan koreksi atas revisi ${grouped(latest.revision)}`, rebase, { class: !repeated && (completes || imported || different.length > 0) && "main" });
   const drop = !completes && !imported && button("Pakai revisi yang sudah ada", async () => {
-    const draft = await draftOf(work);
-    if (!(await takeBack(item.id))) return;
-    if (draft) await discard(draft);
+    await dispatch(work, { type: "discarded" });
     location.hash = "#/";
   }, { class: (repeated || different.length === 0) && "main" });
   return h("div", {}, repeated ? notice("warn", repeated, h("p", {}, "Revisi itu berasal dari formulir yang baru. Jangan kirim angka dari formulir lama sebagai koreksi.")) : null, h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Perbandingan revisi" }, h("table", {}, h("caption", {}, different.length === 0 ? "Semua angka sama" : "Angka yang berbeda"),

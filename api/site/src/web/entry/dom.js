@@ -19,6 +19,21 @@ export function announce(text) {
   setTimeout(() => (voice.textContent = text), 50);
 }
 
+/** A repeated tap comes within this time. */
+const SHIELD_MS = 700;
+let lastTap = null;
+globalThis.addEventListener?.("pointerup", (event) => (lastTap = event), true);
+
+/** Covers the place of the last tap for a moment, so that a second tap does not hit what has just appeared there. */
+export function shield() {
+  if (!lastTap) return;
+  const cover = h("div", { class: "shield" });
+  Object.assign(cover.style, { left: `${lastTap.clientX}px`, top: `${lastTap.clientY}px` });
+  lastTap = null;
+  document.body.append(cover);
+  setTimeout(() => cover.remove(), SHIELD_MS);
+}
+
 /** Shows a screen, sets the tab's title and focuses the heading. */
 export function show(title, ...children) {
   const heading = h("h1", { tabindex: "-1" }, title);
@@ -27,6 +42,7 @@ export function show(title, ...children) {
   document.getElementById("kabar").textContent = "";
   document.title = `${title} - Entri C.Hasil`;
   scrollTo(0, 0);
+  shield();
   heading.focus({ preventScroll: true });
   return main;
 }
@@ -56,6 +72,20 @@ export function button(text, action, properties = {}) {
     }
   });
   return element;
+}
+
+/** A button that asks once more before an action that cannot be undone. `words` are the paragraphs of the question. */
+export function askingButton(text, question, words, yes, action) {
+  const place = h("div", {});
+  const ask = button(text, async () => {
+    const go = button(yes, action, { class: "danger" });
+    const paragraphs = (await words()).map((one) => h("p", {}, one));
+    place.replaceChildren(notice("warn", question, paragraphs, h("div", { class: "actions" }, go, button("Batal", () => place.replaceChildren(ask)))));
+    shield();
+    go.focus();
+  });
+  place.append(ask);
+  return place;
 }
 
 /** A notice: kind is info, good, warn or bad. */

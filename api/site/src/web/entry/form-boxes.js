@@ -97,6 +97,13 @@ export class Boxes {
       for (const group of groups) group.hidden = !group.querySelector(".row:not([hidden])");
       status.textContent = wanted ? `${shown} dari ${rows.length} pilihan terlihat. Semua tetap dihitung.` : "";
     });
+    for (const group of groups) {
+      group.addEventListener("rakit-reveal", ({ target }) => {
+        if (!target.closest("[hidden]")) return;
+        input.value = "";
+        input.dispatchEvent(new Event("input"));
+      });
+    }
     return h("div", { class: "field" }, h("label", { for: "saring-suara" }, "Cari dalam daftar"), input, status);
   }
 

@@ -1,8 +1,8 @@
 // The choice of the kind of count, for a vote or count that was repeated or delayed.
 
 import { h } from "./dom.js";
-import { reasonFor } from "./drafts.js";
-import { valuesOf } from "./shape.js";
+import { reasonFor } from "./form-state.js";
+import { subtotalsOf, valuesOf } from "./shape.js";
 
 export const COUNT_KINDS = {
   revote: "Pemungutan suara ulang (PSU)",
@@ -12,15 +12,21 @@ export const COUNT_KINDS = {
   delayed_count: "Penghitungan suara susulan",
 };
 
-/** Such a count has a new paper, so boxes that were copied from the old form are emptied. */
+/** Such a count has a new paper, so boxes that were copied from the old form are emptied. They return with "Biasa". */
 export function kindSection(draft, contest, { boxes, parties, reason }, changed) {
   const options = Object.entries({ "": "Biasa", ...COUNT_KINDS }).map(([value, words]) => h("option", { value, selected: value === (draft.count_kind ?? "") }, words));
   const select = h("select", { id: "jenis", "aria-describedby": "jenis-ket" }, options);
   select.addEventListener("change", () => {
-    if (select.value && !draft.count_kind && draft.base.form) {
-      for (const [pointer, value] of Object.entries(valuesOf(draft.base.form, contest))) if (draft.values[pointer] === value) boxes.set(pointer, "");
-      parties?.forgetSubtotals();
-      if (draft.reason === reasonFor(draft.base.form)) draft.reason = reason.querySelector("textarea").value = "";
+    if (draft.base.form && Boolean(select.value) !== Boolean(draft.count_kind)) {
+      const stored = valuesOf(draft.base.form, contest);
+      const copied = (value) => (select.value ? [value, ""] : ["", value]);
+      for (const [pointer, value] of Object.entries(stored)) {
+        const [from, to] = copied(value);
+        if ((draft.values[pointer] ?? "") === from) boxes.set(pointer, to);
+      }
+      parties?.resetSubtotals(select.value ? {} : subtotalsOf(stored, contest));
+      const [from, to] = copied(reasonFor(draft.base.form));
+      if (draft.reason === from) draft.reason = reason.querySelector("textarea").value = to;
     }
     draft.count_kind = select.value || undefined;
     changed();

@@ -44,9 +44,9 @@ export class Parties {
     return { list, node, first, paper, accept, message, finding, next, words, jump };
   }
 
-  forgetSubtotals() {
-    Object.assign(this.draft, { subtotals: {}, differences: {} });
-    for (const { paper } of this.pages) paper.value = "";
+  resetSubtotals(subtotals) {
+    Object.assign(this.draft, { subtotals, differences: {} });
+    for (const { list, paper } of this.pages) paper.value = subtotals[list.id] ?? "";
     this.refresh();
   }
 

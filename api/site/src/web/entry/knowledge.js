@@ -1,6 +1,6 @@
 // A cache of the server's responses, for offline use.
 
-import { noteChanges } from "./copies.js";
+import { dispatch, readForm, storedPhase } from "./forms.js";
 import { session, signedOut } from "./session.js";
 import { get } from "./server.js";
 import { read, write } from "./store.js";
@@ -25,16 +25,23 @@ async function whole(path, token) {
   return answer;
 }
 
-/** Fetches and caches; null on failure. */
-async function asked(now, path) {
+/** Fetches; null on failure. A restore or a rehearsal's end voids an answer that is on its way. */
+async function fetched(now, path) {
   if (!now?.token) return null;
+  const { resets } = await storedPhase();
   const answer = await whole(path, now.token);
   if (answer?.status === 401) await signedOut(now.token);
   if (answer?.status !== 200 || !answer.body) return null;
-  const answered = { id: `${now.username}|${path}`, value: answer.body, at: Date.now() };
+  return resets === (await storedPhase()).resets ? answer : fetched(now, path);
+}
+
+/** Fetches and caches; null on failure. */
+async function asked(now, path) {
+  const answer = await fetched(now, path);
+  if (!answer) return null;
+  const answered = { id: `${now.username}|${path}`, value: answer.body, index: answer.index, at: Date.now() };
   // Use the response even if caching it fails.
   await write("answers", answered).catch((error) => console.warn("answer", error));
-  if (answer.body.history) await noteChanges(now.username, answer.body).catch((error) => console.warn("changes", error));
   return answered;
 }
 
@@ -47,14 +54,11 @@ async function settledOf(path) {
   return (old ?? (await fresh))?.value ?? null;
 }
 
-/** Network first, then the cache: {value, at, fresh}. */
+/** Network first, then the cache: {value, at}. */
 async function latestOf(path) {
   const now = await session();
   if (!now) return null;
-  const fresh = await asked(now, path);
-  if (fresh) return { ...fresh, fresh: true };
-  const old = await kept(now.username, path);
-  return old && { ...old, fresh: false };
+  return (await asked(now, path)) ?? kept(now.username, path);
 }
 
 async function keptOf(path) {
@@ -75,8 +79,14 @@ export async function ballots(scope, fresh) {
   return (await contestsOfEarlierRelease()).filter(held).map(({ id, name }) => ({ id, name, label: name }));
 }
 
-export async function contest(id) {
-  return (await settledOf(`/contests/${id}`)) ?? (await contestsOfEarlierRelease()).find((one) => one.id === id) ?? null;
+/** A contest, from the phone only. */
+export async function contestKept(id) {
+  return (await keptOf(`/contests/${id}`))?.value ?? (await contestsOfEarlierRelease()).find((one) => one.id === id) ?? null;
+}
+
+/** A contest. It waits for the network if the phone lacks it. */
+export function contest(id) {
+  return settledOf(`/contests/${id}`);
 }
 
 const stationsPath = (id) => `/me/stations?contest=${encodeURIComponent(id)}&limit=${STATIONS_MAX}`;
@@ -85,35 +95,47 @@ const stationsPath = (id) => `/me/stations?contest=${encodeURIComponent(id)}&lim
 export async function stationsKept(id) {
   const election = (await keptOf(`/contests/${id}`))?.value.election;
   const lists = await Promise.all([id, election].filter(Boolean).map((one) => keptOf(stationsPath(one))));
-  return lists.filter(Boolean).sort((left, right) => right.at - left.at)[0] ?? null;
+  return lists.filter(Boolean).sort((left, right) => (right.index ?? 0) - (left.index ?? 0) || right.at - left.at)[0] ?? null;
 }
 
 export function stationsLatest(id) {
   return latestOf(stationsPath(id));
 }
 
-const numbersPath = (id, station) => `/stations/${station}/${id}`;
-
-/** The newest form of a station that this phone knows of: {value: {state, revision, form}, at, fresh}. */
-export function numbersLatest(id, station) {
-  return latestOf(numbersPath(id, station));
+/** A station's line in the account's list, with the list's log index. */
+export async function listedKept({ contest: id, station: code }) {
+  const list = await stationsKept(id);
+  const line = list?.value.stations.find((one) => one.code === code);
+  return line && { ...line, index: list.index ?? 0 };
 }
 
-export function numbersKept(id, station) {
-  return keptOf(numbersPath(id, station));
+/** Reads a form from the server into its state. Returns whether the server answered. */
+export async function refreshForm(work) {
+  const before = await readForm(work);
+  const answer = await fetched(await session(), `/stations/${work.station}/${work.contest}`);
+  if (!answer?.body.history) return false;
+  await dispatch(work, { type: "read", page: answer.body, index: answer.index, before }).catch((error) => console.warn("read", error));
+  return true;
 }
 
-/** A station's details. Without them it returns the code alone, which is enough to fill in the form. */
-export async function station(code) {
-  return (await settledOf(`/stations/${code}`)) ?? { code, number: Number(code.slice(10)), name: null, kind: null, registered: null, path: [] };
+/** A station's details, from the phone only. Without them it returns the code alone, which is enough to fill in the form. */
+export async function stationKept(code) {
+  return (await keptOf(`/stations/${code}`))?.value ?? { code, number: Number(code.slice(10)), name: null, kind: null, registered: null, path: [] };
 }
 
-/** Prefetches the data for filling in these forms offline. */
-export async function prepare(tasks, reads) {
+/** A station's details from the server; null on failure. */
+export async function stationLatest(code) {
+  return (await asked(await session(), `/stations/${code}`))?.value ?? null;
+}
+
+/** Prefetches the data for filling in the forms of these lines of the list offline. A reviewer must not get their numbers. */
+export async function prepare(tasks, account, kind) {
   for (const id of new Set(tasks.map((task) => task.contest))) await contest(id);
-  for (const { contest: id, code, revision } of tasks) {
-    if (!(await keptOf(`/stations/${code}`))) await settledOf(`/stations/${code}`);
-    const known = reads ? await numbersKept(id, code) : null;
-    if (reads && (known?.value.revision ?? 0) !== revision) await numbersLatest(id, code);
+  for (const { contest: id, code, state, revision } of tasks) {
+    if (!(await keptOf(`/stations/${code}`))) await stationLatest(code);
+    const work = { account, contest: id, station: code, kind };
+    const { page, receipts } = await readForm(work);
+    const known = page?.value ?? { state: receipts.length > 0 ? "unknown" : "absent", revision: 0 };
+    if (kind === "report" && (known.state !== state || known.revision !== revision)) await refreshForm(work);
   }
 }

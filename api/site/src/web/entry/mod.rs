@@ -23,6 +23,7 @@ use super::minify::{minified, minified_style, without_comment_lines};
 use crate::page::{Kind, Page};
 
 mod branding;
+mod bundle;
 #[cfg(test)]
 mod tests;
 
@@ -47,41 +48,53 @@ const SOURCES: &[Source] = &sources! {
     "conflict.js": SCRIPT,
     "copies.js": SCRIPT,
     "dom.js": SCRIPT,
-    "drafts.js": SCRIPT,
     "drain.js": SCRIPT,
+    "editor.js": SCRIPT,
     "form-boxes.js": SCRIPT,
     "form-findings.js": SCRIPT,
     "form-kind.js": SCRIPT,
     "form-parties.js": SCRIPT,
     "form-photos.js": SCRIPT,
+    "form-state.js": SCRIPT,
+    "form-view.js": SCRIPT,
+    "forms.js": SCRIPT,
     "knowledge.js": SCRIPT,
     "lean-qr.mjs": SCRIPT,
+    "offline.js": SCRIPT,
+    "phase.js": SCRIPT,
     "photo-queue.js": SCRIPT,
     "photos.js": SCRIPT,
     "proof-check.js": SCRIPT,
     "proofs.js": SCRIPT,
     "qr.js": SCRIPT,
     "receipt.js": SCRIPT,
-    "rehearsal.js": SCRIPT,
-    "queue.js": SCRIPT,
     "repairs.js": SCRIPT,
     "resend.js": SCRIPT,
     "restore-notices.js": SCRIPT,
     "scan.js": SCRIPT,
     "screen-form.js": SCRIPT,
     "screen-outcome.js": SCRIPT,
+    "screen-parts.js": SCRIPT,
     "screen-readback.js": SCRIPT,
     "screen-signin.js": SCRIPT,
     "screen-stations.js": SCRIPT,
+    "send-forms.js": SCRIPT,
+    "sender.js": SCRIPT,
     "server.js": SCRIPT,
     "session.js": SCRIPT,
     "shape.js": SCRIPT,
     "sms.js": SCRIPT,
+    "status.js": SCRIPT,
+    "step-draft.js": SCRIPT,
+    "step-receipts.js": SCRIPT,
+    "step-write.js": SCRIPT,
+    "step.js": SCRIPT,
     "store.js": SCRIPT,
     "texts.js": SCRIPT,
     "verdict.js": SCRIPT,
     "verifier.js": SCRIPT,
     "words.js": SCRIPT,
+    "writes.js": SCRIPT,
     "manifest.webmanifest": "application/manifest+json",
     "icon.svg": "image/svg+xml",
     "icon-192.png": "image/png",
@@ -89,9 +102,22 @@ const SOURCES: &[Source] = &sources! {
 };
 
 /// The modules that load on demand: to scan a code, with the first SMS key, proof or conflict, and after a restore. The
-/// phone needs a network at each of these moments anyway.
-const LAZY: &[&str] =
-    &["scan.js", "sms.js", "verifier.js", "proof-check.js", "conflict.js", "resend.js", "restore-notices.js"];
+/// phone needs a network at each of these moments anyway. The browser itself stores the worker `sender.js`.
+const LAZY: &[&str] = &[
+    "scan.js",
+    "sms.js",
+    "verifier.js",
+    "proof-check.js",
+    "conflict.js",
+    "resend.js",
+    "restore-notices.js",
+    "sender.js",
+];
+
+/// The first visit's scripts that are not joined: the one that starts the app, and the third-party library.
+const APART: &[&str] = &["app.js", LIBRARY];
+/// It is not minified, so that it keeps its licence.
+const LIBRARY: &str = "lean-qr.mjs";
 
 struct EntryBundle {
     organiser: Arc<Organiser>,
@@ -134,20 +160,40 @@ fn version(organiser: &Organiser) -> String {
     embedded::version(fixed.into_iter().chain(SOURCES.iter().map(|source| (source.name, source.bytes))))
 }
 
-/// The bytes to serve for a file. The third-party library is not minified, so that it keeps its licence.
-fn body(source: &Source, organiser: &Organiser) -> Bytes {
-    match (str::from_utf8(source.bytes), source.name) {
-        (Ok(text), "style.css") => (minified_style(text) + branding::style(organiser)).into(),
-        (Ok(text), name) if source.media_type == SCRIPT && name != "lean-qr.mjs" => {
-            branding::script(organiser, &minified(text)).into()
-        }
-        _ => Bytes::from_static(source.bytes),
+/// A file as it is served.
+struct File {
+    name: &'static str,
+    media_type: &'static str,
+    body: Bytes,
+}
+
+impl File {
+    /// Whether this file is loaded on the first visit. Home screen icons load on installation.
+    fn loads_first(&self) -> bool {
+        self.media_type != "image/png" && !LAZY.contains(&self.name)
     }
 }
 
-/// Whether this file is loaded on the first visit. Home screen icons load on installation.
-fn loads_first(source: &Source) -> bool {
-    source.media_type != "image/png" && !LAZY.contains(&source.name)
+fn files(organiser: &Organiser) -> Vec<File> {
+    let is_joined = |source: &&Source| {
+        source.media_type == SCRIPT && !LAZY.contains(&source.name) && !APART.contains(&source.name)
+    };
+    let (joined, others): (Vec<&Source>, Vec<&Source>) = SOURCES.iter().partition(is_joined);
+    let modules: Vec<bundle::Module<'_>> =
+        joined.iter().filter_map(|source| Some((source.name, str::from_utf8(source.bytes).ok()?))).collect();
+    let script = |text: &str| Bytes::from(branding::script(organiser, &minified(text)));
+    let file = |source: &Source| {
+        let body = match (str::from_utf8(source.bytes), source.name) {
+            (Ok(text), "style.css") => (minified_style(text) + branding::style(organiser)).into(),
+            (Ok(text), name) if source.media_type == SCRIPT && name != LIBRARY => {
+                script(&bundle::redirect_imports(text, &modules))
+            }
+            _ => Bytes::from_static(source.bytes),
+        };
+        File { name: source.name, media_type: source.media_type, body }
+    };
+    let joined = File { name: bundle::NAME, media_type: SCRIPT, body: script(&bundle::join(&modules)) };
+    others.into_iter().map(file).chain([joined]).collect()
 }
 
 /// The upload origin is not part of the version, so a change of it downloads only the page again.
@@ -161,27 +207,25 @@ fn build_bundle(organiser: Arc<Organiser>) -> EntryBundle {
         // A browser fetches the page again only if the worker's bytes change.
         worker = format!("{worker}\n//{}", embedded::version([("index.html", page.as_bytes())]));
     }
-    let address = |source: &Source| format!("/entri/{version}/{}", source.name);
-    let scripts = SOURCES.iter().filter(|source| source.media_type == SCRIPT && loads_first(source));
+    let files = files(&organiser);
+    let address = |file: &File| format!("/entri/{version}/{}", file.name);
+    let scripts = files.iter().filter(|file| file.media_type == SCRIPT && file.loads_first());
     let preloads: Vec<String> =
-        scripts.map(|source| format!("<link rel=\"modulepreload\" href=\"{}\">", address(source))).collect();
-    let kept = SOURCES.iter().filter(|source| loads_first(source));
-    let listed: Vec<String> = kept.map(|source| format!("\"{}\"", address(source))).collect();
+        scripts.map(|file| format!("<link rel=\"modulepreload\" href=\"{}\">", address(file))).collect();
+    let kept = files.iter().filter(|file| file.loads_first());
+    let listed: Vec<String> = kept.map(|file| format!("\"{}\"", address(file))).collect();
     let filled = |template: &str| {
         let text = template.replace("{{version}}", &version).replace("{{preloads}}", &preloads.join("\n"));
         Bytes::from(text.replace("\"{{files}}\"", &listed.join(",")).replace("{{uploads}}", upload_origin))
     };
-    let compressed = |source: &Source| {
-        let kind = Kind::Asset(source.media_type);
-        (source.name, Page::smallest(kind, body(source, &organiser)))
-    };
+    let compressed = |file: File| (file.name, Page::smallest(Kind::Asset(file.media_type), file.body));
     let policy =
         POLICY.replace("connect-src 'self'", format!("connect-src 'self' {upload_origin}").trim_end());
     EntryBundle {
         policy: HeaderValue::try_from(policy).unwrap_or(HeaderValue::from_static(POLICY)),
         page: Page::smallest(Kind::Asset("text/html; charset=utf-8"), filled(&page)),
         worker: Page::smallest(Kind::Asset(SCRIPT), filled(&worker)),
-        files: SOURCES.iter().map(compressed).collect(),
+        files: files.into_iter().map(compressed).collect(),
         version,
         brotli: Once::new(),
         organiser,

@@ -1,85 +1,131 @@
-// Photos that follow their form. They are stored with its receipt and sent separately, so they delay no numbers.
+// Sends the photos that follow a form. They are stored with its receipt and sent separately, so they delay no numbers.
 //
-// Invariant: a photo is deleted only after the server has attached it, or newer photos have replaced it.
+// Invariant: the server replaces all photos of a form at once. So the request names each photo that the form has, unless
+// the officer took it out.
 
-import { LONGEST_MS, waitMs } from "./backoff.js";
-import { changed } from "./bus.js";
+import { failure } from "./backoff.js";
 import { canonical, keyOf } from "./canonical.js";
 import { RESEND, trimCopies } from "./copies.js";
-import { named, uploaded } from "./photos.js";
-import { PHOTOS_FOLLOW, receiptsOfAccount } from "./queue.js";
+import { PHOTOS_FOLLOW } from "./form-state.js";
+import { dispatch, receiptsOf } from "./forms.js";
+import { named, photosOf, uploaded } from "./photos.js";
 import { get, send } from "./server.js";
-import { transact } from "./store.js";
 import { verdict } from "./verdict.js";
 
-/** The receipts of an account whose photos wait. */
+/**
+ * @import { Acceptance, Page, Photos, Problem } from "./form-state.js"
+ * @typedef {Acceptance & {photos: Photos}} Waiting
+ */
+
+/**
+ * The receipts of an account whose photos wait.
+ * @param {string} account
+ */
 export async function waitingPhotos(account) {
-  return (await receiptsOfAccount(account)).filter((record) => record.photos?.state === "waiting" && !record.lost);
+  return /** @type {Waiting[]} */ ((await receiptsOf(account)).filter((record) => record.photos?.state === "waiting" && !record.lost));
 }
 
-/** Updates waiting photos, and with `more` their receipt. Returns whether they were still waiting. */
-async function note(record, change, more = {}) {
-  const waited = await transact(["receipts"], async ({ receipts }) => {
-    const now = await receipts.get(record.id);
-    // The answer of an earlier epoch says nothing about a receipt that was checked since.
-    if (now?.photos?.state !== "waiting" || now.origin !== record.origin) return false;
-    await receipts.put({ ...now, ...more, photos: { ...now.photos, progress: null, ...change } });
-    return true;
-  });
-  changed();
-  return waited;
+/**
+ * Returns the receipt if its photos still wait.
+ * @param {Waiting} record
+ * @param {import("./step-receipts.js").PhotoEvent} event
+ */
+async function note(record, event) {
+  const now = (await dispatch(record, { ...event, record })).receipts.find(({ id }) => id === record.id);
+  return now?.photos?.state === "waiting" && now.origin === record.origin ? /** @type {Waiting} */ (now) : undefined;
 }
 
-function later(record, retryAfterMs, problem) {
-  const [failures, now] = [record.photos.failures + 1, Date.now()];
-  return note(record, { failures, asked_until: now + retryAfterMs, not_before: now + waitMs(failures, retryAfterMs), why: problem?.code ?? "silence" });
+/**
+ * Counts a failure.
+ * @param {Waiting} record
+ * @param {{retryAfterMs?: number, body?: Problem} | null} [answer]
+ */
+export async function postponePhotos(record, answer) {
+  await note(record, { type: "photos-postponed", failure: failure(answer?.retryAfterMs), why: answer?.body?.code ?? "silence" });
 }
 
-/** Counts a failure for photos that could not be tried. */
-export function postponePhotos(record) {
-  return later(record, 0);
+/** @type {(record: Waiting, token: string) => ReturnType<typeof get>} */
+const readPage = ({ station, contest }, token) => get(`/stations/${station}/${contest}`, token);
+/** @type {(page: Page) => string[]} */
+const hashesOf = ({ attachments }) => attachments.map(({ sha256 }) => sha256);
+
+/**
+ * Sends the photos of one receipt. Returns "sign-in" if the session has ended.
+ * @param {Waiting} waiting
+ * @param {string} token
+ */
+export async function sendPhotos(waiting, token) {
+  const fresh = waiting.photos.ids.filter((id) => !waiting.photos.kept?.includes(id));
+  const result = await uploaded(fresh, token, (/** @type {number[]} */ progress) => note(waiting, { type: "photo-progress", progress }));
+  if (result.end === "sign-in") return "sign-in";
+  if (result.end === "again") return postponePhotos(waiting, { retryAfterMs: result.retryAfterMs, body: result.problem });
+  if (!result.names) return void (await note(waiting, { type: "photos-refused", problem: { ...result.problem, photo: result.photo } }));
+  const record = await note(waiting, { type: "photos-uploaded", names: /** @type {Record<string, string>} */ (result.names), bytes: result.bytes });
+  if (!record) return undefined;
+  const page = record.base_revision > 0 ? await readPage(record, token) : undefined;
+  if (page !== undefined && !page?.body?.history) return page?.status === 401 ? "sign-in" : postponePhotos(record, page);
+  const there = page ? hashesOf(page.body) : [];
+  const { ids, names = {}, kept = [], dropped = [] } = record.photos;
+  // An official may have withdrawn a kept photo, and another phone may have added one.
+  const own = ids.filter((id) => names[id] && (!kept.includes(id) || there.includes(names[id]))).map((id) => names[id]);
+  return attach(record, [...new Set([...there.filter((hash) => !own.includes(hash) && !dropped.includes(hash)), ...own])], token);
 }
 
-async function attached(record, state) {
-  await note(record, { state: "attached" }, { state, flags: record.flags.filter((flag) => flag.rule !== PHOTOS_FOLLOW) });
+/**
+ * @param {Waiting} record
+ * @param {string[]} hashes
+ * @param {string} token
+ */
+async function attach(record, hashes, token) {
+  if (hashes.length === 0) return void (await note(record, { type: "photos-refused" }));
+  const { revision, resend } = record.photos;
+  const path = `/api/v1/tallies/${record.contest}/${record.station}/photos`;
+  const body = canonical({ attachments: hashes });
+  // The first key may have a stored refusal, if a recovery has skipped the form.
+  const key = await keyOf({ account: record.account, path, revision, body, ...(resend && { origin: record.origin }) });
+  const answer = await send("POST", path, token, { "If-Match": `"${revision}"`, "Idempotency-Key": key, ...(resend && RESEND) }, body);
+  const { next } = verdict({ kind: "photo" }, answer);
+  if (next === "sign-in") return "sign-in";
+  if (next === "photos") await forgetUnknown(record, hashes, token);
+  if (!answer || (next !== "accepted" && next !== "refused")) return postponePhotos(record, answer);
+  if (next === "accepted") return attached(record, hashes, answer.body.receipt.index, answer.body);
+  if (![409, 412].includes(answer.status)) return void (await note(record, { type: "photos-refused", problem: answer.body }));
+  // The form has changed: it awaits these photos at a later revision, has them, or needs none.
+  const read = await readPage(record, token);
+  /** @type {Page | undefined} */
+  const page = read?.body;
+  if (!read || !page?.history) return postponePhotos(record, read);
+  if (page.flags.some(({ rule }) => rule === PHOTOS_FOLLOW) && page.revision > (revision ?? 0)) await note(record, { type: "photos-moved", revision: page.revision });
+  else if (hashes.every((hash) => hashesOf(page).includes(hash))) await attached(record, hashesOf(page), record.receipt.index, page.revision === record.receipt.revision ? page : record);
+  else await note(record, { type: "photos-refused" });
+  return undefined;
+}
+
+/**
+ * @param {Waiting} record
+ * @param {string[]} hashes
+ * @param {number} index
+ * @param {Pick<Page, "state" | "flags">} form
+ */
+async function attached(record, hashes, index, { state, flags }) {
+  await note(record, { type: "photos-attached", hashes, index, state, flags });
   await trimCopies();
 }
 
-/** Handles a changed form: it has these photos, awaits them at a later revision, or needs none. */
-async function reconcile(record, names, token) {
-  const answer = await get(`/stations/${record.station}/${record.contest}?consistency=linearizable`, token);
-  if (!answer?.body?.history) return later(record, answer?.retryAfterMs ?? 0, answer?.body);
-  const { attachments, flags, revision, state } = answer.body;
-  const waits = flags.some((flag) => flag.rule === PHOTOS_FOLLOW);
-  if (waits && revision > record.photos.revision) return note(record, { revision });
-  if (names.every((name) => attachments.some((photo) => photo.sha256 === name))) return attached(record, state);
-  return note(record, { state: "refused" });
-}
-
-/** Sends the photos of one receipt. Returns "sign-in" if the session has ended. */
-export async function sendPhotos(record, token) {
-  const { ids, revision, resend } = record.photos;
-  const result = await uploaded(ids, token, (progress) => note(record, { progress }));
-  if (result.end === "sign-in") return "sign-in";
-  if (result.end === "again") return later(record, result.retryAfterMs, result.problem);
-  if (result.end === "refused") return note(record, { state: "refused", problem: { ...result.problem, photo: result.photo } });
-  if (!(await note(record, { why: null, bytes: result.bytes }))) return undefined;
-  const [path, body] = [`/api/v1/tallies/${record.contest}/${record.station}/photos`, canonical({ attachments: result.names })];
-  // The first key may have a stored refusal, if a recovery has skipped the form.
-  const headers = { "If-Match": `"${revision}"`, "Idempotency-Key": await keyOf({ account: record.account, path, revision, body, ...(resend && { origin: record.origin }) }), ...(resend && RESEND) };
-  const answer = await send("POST", path, token, headers, body);
-  const end = verdict({ kind: "photo" }, answer);
-  if (end.next === "accepted") return attached(record, answer.body.state);
-  if (end.next === "sign-in") return "sign-in";
-  if (end.next === "photos") await Promise.all(ids.map((id) => named(id, null)));
-  if (end.next !== "refused") return later(record, end.retryAfterMs ?? 0, answer?.body);
-  return [409, 412].includes(answer.status) ? reconcile(record, result.names, token) : note(record, { state: "refused", problem: answer.body });
-}
-
-/** Cancels the backoff of an account's photos, but not a Retry-After. */
-export async function hurryPhotos(account) {
-  for (const record of await waitingPhotos(account)) {
-    const asked = record.photos.asked_until ?? 0;
-    if (record.photos.not_before > Date.now()) await note(record, { not_before: asked - Date.now() > LONGEST_MS ? 0 : asked });
+/**
+ * The server lacks one of these photos. The next attempt uploads it again, or leaves it out if that cannot help.
+ * @param {Waiting} record
+ * @param {string[]} hashes
+ * @param {string} token
+ */
+async function forgetUnknown(record, hashes, token) {
+  const local = await photosOf(record.photos.ids.filter((id) => !record.photos.kept?.includes(id)));
+  const gone = [];
+  for (const hash of hashes) {
+    const status = (await get(`/attachments/${hash}`, token))?.status;
+    const photo = local.find((/** @type {{sha256: string}} */ { sha256 }) => sha256 === hash);
+    if (photo && status !== 410) await named(photo.id, null);
+    else if (status === 404 || status === 410) gone.push(hash);
   }
+  await note(record, { type: "photos-gone", hashes: gone });
 }

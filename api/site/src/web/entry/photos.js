@@ -66,13 +66,13 @@ export async function named(id, sha256) {
   });
 }
 
-/** Uploads the photos that the server lacks. Returns {names, bytes}, or the failure. Calls `progress([done, all])`. */
+/** Uploads the photos that the server lacks. Returns {names, bytes} with each id's hash, or the failure. Calls `progress([done, all])`. */
 export async function uploaded(ids, token, progress) {
   const photos = await photosOf(ids);
-  const names = [];
-  for (const photo of photos) {
+  const names = {};
+  for (const [position, photo] of photos.entries()) {
     if (photo.sha256 === null) {
-      await progress([names.length, photos.length]);
+      await progress([position, photos.length]);
       const answer = await upload(token, blobOf(photo));
       const end = verdict({ kind: "upload" }, answer?.status === 201 && answer.body?.sha256 ? { ...answer, body: { receipt: true } } : answer);
       if (end.next === "sign-in") return { end: "sign-in" };
@@ -80,7 +80,7 @@ export async function uploaded(ids, token, progress) {
       photo.sha256 = answer.body.sha256;
       await named(photo.id, photo.sha256);
     }
-    names.push(photo.sha256);
+    names[photo.id] = photo.sha256;
   }
-  return { names: [...new Set(names)], bytes: photos.reduce((sum, photo) => sum + photo.bytes.byteLength, 0) };
+  return { names, bytes: photos.reduce((sum, photo) => sum + photo.bytes.byteLength, 0) };
 }

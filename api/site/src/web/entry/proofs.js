@@ -3,18 +3,17 @@
 // Invariant: a receipt keeps a proof only if the proof is about that receipt's revision and digest.
 
 import { waitMs } from "./backoff.js";
-import { changed } from "./bus.js";
-import { receiptsOfAccount } from "./queue.js";
+import { dispatch, receiptsOf } from "./forms.js";
 import { getLog, load } from "./server.js";
-import { transact } from "./store.js";
 
 /** The receipts of an account that have no proof yet. The log proves revisions, so a second reading gets none. */
 export async function waitingProofs(account) {
-  return (await receiptsOfAccount(account)).filter((record) => record.kind === "report" && !record.proof?.text && !record.lost);
+  return (await receiptsOf(account)).filter((record) => record.kind === "report" && !record.proof?.text && !record.lost);
 }
 
 /** Makes one attempt, and stores the proof or the time of the next attempt. Returns whether the server answered. */
-export async function fetchProof({ id, receipt, proof: before }) {
+export async function fetchProof(record) {
+  const { receipt, proof: before } = record;
   const answer = await getLog(`/receipts/${receipt.contest}/${receipt.station}/${receipt.revision}`);
   const keys = answer?.status === 200 ? await getLog("/keys") : null;
   const failures = (before?.failures ?? 0) + 1;
@@ -29,10 +28,6 @@ export async function fetchProof({ id, receipt, proof: before }) {
   } catch (error) {
     proof.invalid = verifier !== null && error instanceof verifier.Invalid;
   }
-  await transact(["receipts"], async ({ receipts }) => {
-    const now = await receipts.get(id);
-    if (now?.receipt.index === receipt.index && !now.proof?.text) await receipts.put({ ...now, proof });
-  });
-  changed();
+  await dispatch(record, { type: "proof", record, proof });
   return answer !== null;
 }

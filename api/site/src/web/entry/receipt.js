@@ -1,10 +1,9 @@
 // The receipt of an accepted form.
 
 import { h, notice } from "./dom.js";
+import { PHOTOS_FOLLOW } from "./form-state.js";
 import { picture, proofAddress, receiptAddress } from "./qr.js";
-import { PHOTOS_FOLLOW } from "./queue.js";
 import { boxesOf, numberAt, valuesOf } from "./shape.js";
-import { stateKind, stateWords } from "./texts.js";
 import { grouped, moment } from "./words.js";
 
 const VOTES_SHOWN_MAX = 12;
@@ -64,18 +63,18 @@ function codes(record, provable) {
     h("div", { class: "actions" }, download("Simpan bukti", `bukti-${receipt.contest}-${station}-${receipt.revision}.tlog-proof`, proof.text), download("Simpan daftar kunci", "kunci.txt", proof.keys))];
 }
 
-/** `provable` says whether a proof will follow. */
-export function receiptCard(record, contest, provable = record.kind === "report") {
+/** `isAccepted`: the server has the form. Otherwise the card is only a record of the receipt. */
+export function receiptCard(record, contest, isAccepted) {
   const { receipt } = record;
-  const flags = (record.flags ?? []).filter((flag) => flag.rule !== PHOTOS_FOLLOW).map((flag) => h("li", {}, flag.message));
+  const flags = (record.flags ?? []).filter((flag) => flag.rule !== PHOTOS_FOLLOW && flag.severity !== "hold").map((flag) => h("li", {}, flag.message));
   return h("section", { class: "card receipt", "aria-labelledby": "tanda-terima" },
-    h("h2", { id: "tanda-terima" }, `Diterima #${grouped(receipt.index)}`),
-    record.state !== "reported" && h("p", {}, h("span", { class: `chip ${stateKind(record.state)}` }, stateWords(record.state))), differences(record, contest),
+    h("h2", { id: "tanda-terima" }, `${isAccepted ? "Diterima" : "Tanda terima"} #${grouped(receipt.index)}`),
+    record.copy?.count_kind === "rehearsal" && h("p", {}, h("span", { class: "chip warn" }, "Latihan, tidak dihitung")), differences(record, contest),
     votes(record, contest),
     h("dl", { class: "facts" }, fact("Suara sah", grouped(record.form.valid)), fact("Suara tidak sah", grouped(record.form.invalid)), fact("Jumlah suara", grouped(record.form.total))),
     record.late && h("p", { class: "hint" }, "Server sudah menerima kiriman ini sebelumnya; dikenali dari sidik datanya."),
     flags.length > 0 && notice("warn", "Dicatat bersama tanda", h("ul", {}, flags)),
-    codes(record, provable),
+    codes(record, isAccepted && record.kind === "report"),
     h("dl", { class: "facts" }, fact("Revisi", grouped(receipt.revision)), fact("Waktu", moment(receipt.at)), fact("Sidik data", h("code", {}, receipt.digest))),
     numbers(record, contest));
 }

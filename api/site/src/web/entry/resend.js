@@ -1,20 +1,18 @@
 // Checks an account's receipts against another epoch, and sends the lost forms again. The app loads this file only then.
-// `copies.js` describes what the phone keeps for that.
 //
 // Invariant: a form is sent only to a later epoch of its own cluster, and only over forms that are older than its first
 // receipt. Each write names the revision that was checked, so a form that arrives meanwhile makes it fail.
 
-import { changed } from "./bus.js";
 import { canonical, keyOf } from "./canonical.js";
-import { noteChanges, RESEND, unchecked } from "./copies.js";
+import { RESEND } from "./copies.js";
+import { isIrregular, PHOTOS_FOLLOW, unchecked } from "./form-state.js";
+import { dispatch, readForm, receiptsOf, storedPhase } from "./forms.js";
+import { originOf } from "./phase.js";
 import { named, photosOf } from "./photos.js";
-import { PHOTOS_FOLLOW, preconditionOf, receiptsOf, receiptsOfAccount } from "./queue.js";
-import { origin, originOf } from "./rehearsal.js";
 import { get, send } from "./server.js";
 import { signedOut } from "./session.js";
-import { transact } from "./store.js";
 import { verdict } from "./verdict.js";
-import { grouped } from "./words.js";
+import { preconditionOf } from "./writes.js";
 
 const FORMS = ["report", "correction"];
 const REMOVALS = ["withdrawal", "move"];
@@ -25,7 +23,7 @@ const KEY_AGE_MS_MIN = 48 * 60 * 60 * 1000;
 const FAILURES_MAX = 5;
 
 const MISSING = "Formulir ini hilang saat data server dipulihkan.";
-/** Why a form is not sent: `again` lets the officer send it by hand, and `retry` repeats the check. See `copies.js` for `outdated`. */
+/** Why a form is not sent: `again` lets the officer send it by hand, and `retry` repeats the check. See `form-state.js` for `outdated`. */
 const CAUSES = {
   unproven: { again: true, news: "Formulir ini tidak ada di server, dan aplikasi tidak bisa mengirimnya secara otomatis. Kalau ini hasil penghitungan yang asli, kirim lagi." },
   practice: { news: "Ini isian latihan. Isian latihan tidak dikirim ulang." },
@@ -52,7 +50,6 @@ class Interruption extends Error {
   }
 }
 
-const isIrregular = (kind) => Boolean(kind) && !["rehearsal", "unmarked"].includes(kind);
 const entryOf = ({ receipt }, page) => page.history.find((entry) => entry.index === receipt.index && entry.digest === receipt.digest);
 
 /** Why the cluster of `status` must not get a receipt's form, whatever it stores. */
@@ -109,21 +106,14 @@ async function fetched(path, field, token) {
   return answer.body;
 }
 
-/** Changes a receipt's record, unless it is gone. `change(stored)` returns the new fields. */
-async function amend(record, change) {
-  await transact(["receipts", "photos"], async ({ receipts, photos }) => {
-    const stored = await receipts.get(record.id);
-    if (!stored) return;
-    const next = { ...stored, ...change(stored) };
-    for (const id of stored.photos?.ids ?? []) if (!next.photos?.ids.includes(id)) await photos.remove(id);
-    await receipts.put(next);
-    Object.assign(record, next);
-  });
-  changed();
+/** Applies an event to a receipt, and updates `record` for the later steps of the check. */
+async function amend(record, event) {
+  const { receipts } = await dispatch(record, { ...event, record });
+  Object.assign(record, receipts.find(({ id }) => id === record.id));
 }
 
-function markLost(record, { news, again, retry, outdated }, { here }) {
-  return amend(record, (stored) => ({ lost: { origin: retry ? null : here, again }, outdated: stored.outdated || outdated, news, unread: stored.unread || news !== stored.news }));
+function markLost(record, cause, { here }) {
+  return amend(record, { type: "lost", here, ...cause });
 }
 
 /** The photos of a receipt that the form names, and that no node has. A backup may lack them. */
@@ -146,37 +136,21 @@ async function photosAfter(record, records, page, entry, token) {
   const laterKinds = [...page.history.filter(({ index }) => index > entry.index), ...records.slice(records.indexOf(record) + 1).map(({ copy }) => copy)];
   // They show the paper of an annulled count.
   if (laterKinds.some((one) => isIrregular(one?.count_kind) && !one.undone)) return null;
-  const waiting = { ids: kept.ids, state: "waiting", revision: entry.revision, failures: 0, not_before: 0, resend: kept.resend || kept.state === "attached" };
+  const waiting = { ids: kept.ids, names: kept.names, dropped: kept.dropped, state: "waiting", revision: entry.revision, failures: 0, not_before: 0, resend: kept.resend || kept.state === "attached" };
   if (kept.state === "waiting") return waiting;
   const photos = await photosOf(kept.ids);
   const lost = await lostPhotos(photos, page, token);
-  const isNamed = photos.length > 0 && photos.every((photo) => page.attachments.some(({ sha256 }) => sha256 === photo.sha256));
+  const hashes = [...photos.map(({ sha256 }) => sha256), ...kept.ids.flatMap((id) => kept.names?.[id] ?? [])];
+  const isNamed = hashes.length > 0 && hashes.every((hash) => page.attachments.some(({ sha256 }) => sha256 === hash));
   const awaited = page.flags.some(({ rule }) => rule === PHOTOS_FOLLOW);
-  if (lost.length === 0 && (isNamed || (!awaited && entry.index === record.receipt.index))) return kept;
+  if (lost.length === 0 && (isNamed || (!awaited && entry.index === record.receipt.index))) return { ...kept, index: undefined };
   if (photos.length === 0) return { ids: [], state: "refused", problem: { detail: PHOTOS_GONE } };
   for (const { id } of lost) await named(id, null);
   return waiting;
 }
 
-/** Marks a receipt as valid here. If `entry` is another event than the receipt's, its receipt replaces the old one. */
 async function markValid(record, records, page, entry, { here, token }) {
-  const photos = await photosAfter(record, records, page, entry, token);
-  const { contest, station, receipt } = record;
-  const { revision, index, at, digest } = entry;
-  const isNewest = page.revision === revision;
-  const renewed = index !== receipt.index && {
-    receipt: { contest, station, revision, index, at, digest }, first: record.first ?? receipt, state: isNewest ? page.state : "reported", flags: isNewest ? page.flags : [],
-    late: false, unread: true, news: `Data server dipulihkan. Tanda terima ini menggantikan #${grouped(receipt.index)}.`,
-  };
-  await amend(record, (stored) => ({
-    origin: here, lost: null, ...(stored.lost && { news: null, unread: false }), ...renewed,
-    // Newer photos may have replaced these meanwhile.
-    photos: stored.photos && photos,
-    // Each epoch has its own transparency log.
-    proof: stored.origin || renewed ? null : stored.proof,
-    // A receipt of release 0.4.0 has no copy, but the history has all that a copy needs.
-    copy: stored.copy === undefined ? { reason: entry.reason, observed_at: null, count_kind: entry.count_kind } : stored.copy,
-  }));
+  await amend(record, { type: "found", here, entry, page, photos: await photosAfter(record, records, page, entry, token) });
 }
 
 /** Sends a form over the revision of `page`. Returns {receipt}, {refusal}, or {} if the form has changed. */
@@ -201,7 +175,9 @@ async function sendAgain(record, page, { here, token }) {
 
 /** Checks the receipts of one form, oldest first. */
 async function checkForm(records, cluster) {
-  const [{ account, contest, station }] = records;
+  const [{ contest, station }] = records;
+  // The receipts are judged here, so the page puts none in doubt.
+  const before = { ...(await readForm(records[0])), receipts: [] };
   const read = () => fetched(`/stations/${station}/${contest}?consistency=linearizable`, "history", cluster.token);
   let page = await read();
   for (const record of records.filter((one) => unchecked(one, cluster.here))) {
@@ -217,7 +193,7 @@ async function checkForm(records, cluster) {
     else if (cause || sent.refusal) await markLost(record, CAUSES[cause] ?? sent.refusal, cluster);
     else throw new Interruption(null);
   }
-  if (page) await noteChanges(account, page);
+  if (page) await dispatch(records[0], { type: "read", page, before });
 }
 
 /** Looks a second reading up by its key, because the form's page would show the first numbers. It is not sent again. */
@@ -225,7 +201,7 @@ async function checkReadings(records, cluster) {
   for (const record of records.filter((one) => unchecked(one, cluster.here))) {
     const mayHaveExpired = Date.now() - Date.parse(record.receipt.at) > KEY_AGE_MS_MIN;
     const found = mayHaveExpired || (await fetched(`/requests/${record.id.split("|").at(-1)}`, "outcome", cluster.token))?.index === record.receipt.index;
-    if (found) await amend(record, () => ({ origin: cluster.here, lost: null, news: null, unread: false }));
+    if (found) await amend(record, { type: "found", here: cluster.here });
     else await markLost(record, CAUSES.reading, cluster);
   }
 }
@@ -234,14 +210,14 @@ async function checkReadings(records, cluster) {
 export async function resendLost({ username, token }) {
   try {
     const status = await fetched("/status", "epoch", token);
-    const here = await origin();
+    const here = (await storedPhase()).origin;
     if (!status || originOf(status) !== here) return 0;
-    const open = (await receiptsOfAccount(username)).filter((record) => unchecked(record, here));
+    const open = (await receiptsOf(username)).filter((record) => unchecked(record, here));
     // The newest forms are the most likely to be lost.
     open.sort((left, right) => right.kept_at - left.kept_at);
     const failures = [];
     for (const work of new Map(open.map((record) => [record.work, record])).values()) {
-      await (work.kind === "review" ? checkReadings : checkForm)(await receiptsOf(work), { status, here, token }).catch((error) => {
+      await (work.kind === "review" ? checkReadings : checkForm)((await readForm(work)).receipts, { status, here, token }).catch((error) => {
         if (!(error instanceof Interruption) || [401, 429].includes(error.answer?.status) || failures.length === FAILURES_MAX) throw error;
         failures.push(error.answer?.retryAfterMs ?? 0);
       });

@@ -1,21 +1,13 @@
 // Tells the officer what became of the receipts after a restore. The app loads this file only then.
 
-import { changed } from "./bus.js";
 import { button, h, notice } from "./dom.js";
-import { blank } from "./drafts.js";
-import { numbersLatest } from "./knowledge.js";
-import { PHOTOS_FOLLOW } from "./queue.js";
-import { valuesOf } from "./shape.js";
-import { transact } from "./store.js";
+import { dispatch, receiptsOf } from "./forms.js";
 
 /** Maximum lost receipts in the notice. The list of stations marks them all. */
 const LISTED_MAX = 10;
 
 async function markRead(account) {
-  await transact(["receipts"], async ({ receipts }) => {
-    for (const record of await receipts.all(`${account}|`)) if (record.unread) await receipts.put({ ...record, unread: false });
-  });
-  changed();
+  for (const record of await receiptsOf(account)) if (record.unread) await dispatch(record, { type: "news-read" });
 }
 
 /** The notices above the list of stations: about the `unread` results, and the `others` whose receipts are unchecked. */
@@ -29,26 +21,4 @@ export function summary(account, unread, others) {
     lost.length > 0 && notice("bad", `${lost.length} tanda terima tidak berlaku`, lost.slice(0, LISTED_MAX).map(line)),
     unread.length > 0 && button("Sudah saya baca", () => markRead(account)),
   ].filter(Boolean);
-}
-
-/** Turns a lost form into a draft. The draft takes over the photos that were lost with it. */
-async function toDraft(work, contest, { form, confirmed, copy }) {
-  const latest = (await numbersLatest(work.contest, work.station))?.value;
-  const draft = { ...blank(work, { revision: latest?.revision ?? 0, form: latest?.form ?? null }), values: valuesOf(form, contest), confirm: confirmed.filter((rule) => rule !== PHOTOS_FOLLOW), count_kind: copy?.count_kind };
-  draft.reason = copy?.reason ?? draft.reason;
-  await transact(["receipts", "drafts", "photos"], async ({ receipts, drafts, photos }) => {
-    const ids = [];
-    for (const record of await receipts.all(`${draft.id}|`)) {
-      if (!record.lost || !record.photos) continue;
-      for (const id of record.photos.ids) if (await photos.get(id)) ids.push(id);
-      await receipts.put({ ...record, photos: null });
-    }
-    await drafts.put({ ...draft, photos: ids });
-  });
-  location.hash = `#/isi/${work.contest}/${work.station}`;
-}
-
-/** The button with which the officer sends a lost form by hand. */
-export function offer(work, contest, record) {
-  return h("div", { class: "actions" }, button("Periksa dan kirim lagi", () => toDraft(work, contest, record)));
 }

@@ -1,65 +1,29 @@
 // The entry screen, in the layout of the paper. All input is saved on the phone a moment later.
 
-import { beyondPaper, check } from "./checks.js";
+import { onChange } from "./bus.js";
 import { canonical } from "./canonical.js";
+import { beyondPaper, check } from "./checks.js";
 import { observedNow } from "./clock.js";
 import { button, h, NO_ROOM, notice, point, show } from "./dom.js";
-import { blank, corrects, draft as draftOf, partial, reasonAsked, reasonMissing, save } from "./drafts.js";
+import { Editor } from "./editor.js";
 import { Boxes } from "./form-boxes.js";
 import { Findings } from "./form-findings.js";
 import { kindSection } from "./form-kind.js";
 import { Parties } from "./form-parties.js";
-import { photoSection } from "./form-photos.js";
-import { contest as contestOf, numbersKept, numbersLatest, station as stationOf, stationsKept, stationsLatest } from "./knowledge.js";
-import { queued, receiptsOf } from "./queue.js";
-import { rehearsal } from "./rehearsal.js";
+import { photoOutlook, photoSection } from "./form-photos.js";
+import { corrects, isPending, partial, reasonAsked, reasonMissing } from "./form-state.js";
+import { readForm } from "./forms.js";
+import { refreshForm, stationsLatest } from "./knowledge.js";
+import { isRehearsing } from "./phase.js";
 import { repairs } from "./repairs.js";
-import { kindOf } from "./screen-stations.js";
-import { countMax, formOf, partyCheck, partyLists, valuesOf } from "./shape.js";
-import { problemWords } from "./texts.js";
+import { addressOf, backLink, discardButton, placeOf, reopen } from "./screen-parts.js";
+import { countMax, formOf, partyLists } from "./shape.js";
+import { currentPhase } from "./status.js";
+import { openDraft } from "./step-draft.js";
+import { FORM_ANSWERS, problemWords } from "./texts.js";
 import { grouped } from "./words.js";
 
-const SAVE_MS = 250;
-/** Refusals that the officer resolves in the form. */
-export const FORM_ANSWERS = ["confirmation-required", "invalid-form"];
 const REASON_CHARACTERS_MAX = 1000;
-
-export function nameOf(station) {
-  return station.name ?? `TPS ${String(station.number).padStart(3, "0")}`;
-}
-
-/** A station's location, in a few words. */
-export function placeOf(station, contest, named = true) {
-  const names = (station.path ?? []).slice(1).reverse().map((one) => one.name);
-  return h("p", { class: "place" }, named && h("b", {}, nameOf(station)), h("span", {}, names.join(", ")), h("span", { class: "code" }, `${station.code}, ${contest.name}`));
-}
-
-/** The revision that the next write is based on. A second reading never gets the first reading's numbers. */
-async function baseOf(work) {
-  if (work.kind === "review") {
-    const listed = ((await stationsLatest(work.contest)) ?? (await stationsKept(work.contest)))?.value.stations.find((one) => one.code === work.station);
-    return { revision: listed?.revision ?? 0, form: null };
-  }
-  const known = ((await numbersKept(work.contest, work.station)) ?? (await numbersLatest(work.contest, work.station)))?.value;
-  const receipt = (await receiptsOf(work)).filter((record) => !record.lost).at(-1);
-  // This phone's last receipt may be newer than its cached form.
-  if (receipt && receipt.receipt.revision > (known?.revision ?? 0)) return { revision: receipt.receipt.revision, form: receipt.form };
-  return { revision: known?.revision ?? 0, form: known?.form ?? null };
-}
-
-/** Loads or creates a draft. A correction starts with the stored numbers. */
-async function opened(work, contest) {
-  const old = await draftOf(work);
-  // A reading applies to the current revision, and confirms no rules.
-  if (old) return work.kind === "review" ? { ...old, confirm: [], base: await baseOf(work) } : old;
-  const fresh = blank(work, await baseOf(work));
-  if (fresh.base.form) {
-    fresh.values = valuesOf(fresh.base.form, contest);
-    // Only a party that is changed needs its subtotal again.
-    fresh.subtotals = Object.fromEntries(partyLists(contest).map((list) => [list.id, String(partyCheck(list, fresh).sum)]));
-  }
-  return fresh;
-}
 
 /** The server's flags and proposals, while the form is unchanged. */
 function judgedOf(item, form) {
@@ -100,7 +64,7 @@ function reasonField(draft, changed) {
 }
 
 /** What blocks the read-back: {text, element} or null. */
-function obstacle({ draft, boxes, parties, contest, station, reason, needsPhoto }) {
+function obstacle({ draft, boxes, parties, contest, station, reason, outlook }) {
   const empty = boxes.firstEmpty();
   if (empty) return { text: "Masih ada kotak kosong. Isi 0 kalau di kertas nol atau strip.", element: empty };
   const party = parties?.unchecked();
@@ -108,58 +72,40 @@ function obstacle({ draft, boxes, parties, contest, station, reason, needsPhoto 
   const beyond = beyondPaper(draft.values, contest, station)[0];
   if (beyond) return { text: `Kotak ini paling besar ${grouped(countMax(station))}.`, element: boxes.inputs.get(beyond) };
   if (reasonMissing(draft)) return { text: corrects(draft) ? "Tulis alasan koreksi." : "Tulis alasan konfirmasi.", element: reason.querySelector("textarea") };
-  if (draft.confirm.length > 0 && needsPhoto && draft.photos.length === 0) return { text: "Konfirmasi di pemilihan ini perlu foto formulir.", element: document.getElementById("foto") };
+  if (draft.confirm.length > 0 && contest.photo_required && draft.photos.length === 0) return { text: "Konfirmasi di pemilihan ini perlu foto formulir.", element: document.getElementById("foto") };
+  if (outlook?.earlier.ids.length > 0 && outlook.ids.length === 0) return { text: "Foto terakhir tidak bisa dihapus tanpa pengganti.", element: document.getElementById("foto") };
   return null;
 }
 
-/** Saves soon after typing, or at once on request. Calls `warn(text)` if saving fails. */
-function saver(draft, warn) {
-  let timer = null;
-  let saving = Promise.resolve();
-  const attempt = async () => {
-    try {
-      await save(draft);
-      warn(null);
-    } catch (error) {
-      console.warn("save", error);
-      warn(NO_ROOM);
-    }
-  };
-  const now = () => {
-    clearTimeout(timer);
-    timer = null;
-    saving = saving.then(attempt);
-    return saving;
-  };
-  const soon = () => {
-    timer ??= setTimeout(now, SAVE_MS);
-  };
-  return { now, soon, pending: () => timer !== null };
+/** Whether the officer came back to a form that has been sent since. */
+function isSpent({ draft, receipts }) {
+  if (!draft && history.state?.receipts < receipts.length) return true;
+  history.replaceState({ receipts: receipts.length }, "");
+  return false;
 }
 
 export async function formScreen(context) {
-  const work = { account: context.session.username, contest: context.contest, station: context.station, kind: kindOf(context.session.role) };
-  const [contest, station, item] = await Promise.all([contestOf(work.contest), stationOf(work.station), queued(work)]);
-  const here = `#/tps/${work.contest}/${work.station}`;
-  if (!contest) throw new Error("contest not known");
+  const { work, contest, station } = context;
+  const phase = await currentPhase();
+  const form = await readForm(work);
+  if (!context.alive()) return;
   // A queued write is edited only on request. Returning to this screen does not withdraw it.
-  if (item && item.state !== "refused") {
-    location.replace(here);
-    return;
-  }
-  const draft = await opened(work, contest);
+  if (isPending(form) || form.draft?.carried || isSpent(form)) return location.replace(addressOf("tps", work));
+  const item = form.write;
   const status = h("p", { class: "progress", role: "status" });
   const stop = h("div", { role: "alert" });
   let full = false;
-  const keep = saver(draft, (text) => {
-    if (full || text) stop.replaceChildren(...(text ? [h("p", { class: "stop" }, text)] : []));
-    full = text !== null;
+  const editor = new Editor(form, contest, phase, (isSaved) => {
+    if (full || !isSaved) stop.replaceChildren(...(isSaved ? [] : [h("p", { class: "stop" }, NO_ROOM)]));
+    full = !isSaved;
   });
-  const reason = reasonField(draft, keep.soon);
+  const { draft } = editor;
+  const saveSoon = () => editor.saveSoon();
+  const reason = reasonField(draft, saveSoon);
 
   function touched() {
     draft.observed_at = observedNow();
-    keep.soon();
+    saveSoon();
   }
 
   const boxes = new Boxes(contest, station, draft.values, {
@@ -174,9 +120,9 @@ export async function formScreen(context) {
     },
     left: () => judge(),
   });
-  const parties = partyLists(contest).length > 0 ? new Parties(contest, draft, boxes, keep.soon) : null;
+  const parties = partyLists(contest).length > 0 ? new Parties(contest, draft, boxes, saveSoon) : null;
   const findings = new Findings(contest, draft, boxes, () => {
-    keep.soon();
+    saveSoon();
     judge();
   });
 
@@ -198,39 +144,54 @@ export async function formScreen(context) {
     findings.show(flags, proposals);
   }
 
-  const photos = work.kind === "review" ? null : await photoSection(draft, contest);
+  const photos = work.kind === "review" ? null : await photoSection(editor, contest);
   // A form has one kind. The rehearsal kind keeps it out of the real count.
-  const kind = work.kind === "review" || (await rehearsal()).since ? null : kindSection(draft, contest, { boxes, parties, reason }, () => {
+  const kind = work.kind === "review" || isRehearsing(phase) ? null : kindSection(draft, contest, { boxes, parties, reason }, () => {
     touched();
     judge();
+    void photos.draw();
   });
   const next = button("Baca ulang", async () => {
     await photos?.done();
     judge();
-    const found = obstacle({ draft, boxes, parties, contest, station, reason, needsPhoto: contest.photo_required });
+    const found = obstacle({ draft, boxes, parties, contest, station, reason, outlook: photos && (await photoOutlook(editor.form, draft, contest)) });
     stop.replaceChildren(...(found ? [h("p", { class: "stop" }, found.text)] : []));
     if (found) return point(found.element);
-    await keep.now();
-    if (full) return;
-    location.hash = `#/baca/${work.contest}/${work.station}`;
+    if (await editor.save()) location.hash = addressOf("baca", work);
   }, { class: "main" });
   if (!context.alive()) return;
   const title = work.kind === "review" ? "Bacaan kedua" : "Isi formulir";
   // In a correction the choice empties the boxes, so it comes before them.
-  show(title, placeOf(station, contest), headNotes(work, draft, item), corrects(draft) ? [kind, boxes.nodes] : [boxes.nodes, kind], photos?.node, reason,
-    h("div", { class: "foot" }, stop, h("div", { class: "foot-row" }, status, next)), h("p", {}, h("a", { class: "link", href: "#/" }, "Kembali ke daftar TPS")));
+  show(title, placeOf(context), headNotes(work, draft, item), corrects(draft) ? [kind, boxes.nodes] : [boxes.nodes, kind], photos?.node, reason,
+    h("div", { class: "foot" }, stop, h("div", { class: "foot-row" }, status, next)), item && discardButton(work, "Buang isian"), backLink());
   count();
   judge();
   // An interrupted form opens at the party that was being typed.
   if (draft.party > 0 && !item && parties.unchecked()) point(parties.pages[draft.party].first);
-  const hidden = () => keep.pending() && keep.now();
-  addEventListener("pagehide", hidden);
-  document.addEventListener("visibilitychange", hidden);
-  context.onLeave(async () => {
-    removeEventListener("pagehide", hidden);
-    document.removeEventListener("visibilitychange", hidden);
-    photos?.leave();
-    if (keep.pending()) await keep.now();
+  void context.details.then(() => {
+    boxes.countMax = countMax(station);
+    judge();
   });
+  const flush = () => editor.flush();
+  addEventListener("pagehide", flush);
+  document.addEventListener("visibilitychange", flush);
+  // Another tab may send or discard the draft, and the server's form may arrive after the screen.
+  const watch = async () => {
+    const now = await readForm(work);
+    const hasOtherStart = !editor.isTouched && canonical(openDraft(now, contest).base) !== canonical(draft.base);
+    if (context.alive() && (isPending(now) || hasOtherStart || (item && !now.write))) return reopen();
+    if (canonical(now.page?.value.attachments) === canonical(editor.form.page?.value.attachments)) return;
+    editor.form = now;
+    await photos?.draw();
+  };
+  const stopWatching = onChange(watch);
+  context.onLeave(async () => {
+    stopWatching();
+    removeEventListener("pagehide", flush);
+    document.removeEventListener("visibilitychange", flush);
+    photos?.leave();
+    await flush();
+  });
+  void watch();
+  void (work.kind === "review" ? stationsLatest(work.contest) : refreshForm(work));
 }
-

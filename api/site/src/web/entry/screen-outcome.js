@@ -1,140 +1,185 @@
-// The state of a station's form: queued, being sent, refused, or accepted with a receipt.
+// A station's screen: the state of its form, its receipt, and what the officer can do next.
 
 import { follow } from "./bus.js";
-import { awaitsCheck } from "./copies.js";
+import { observedNow } from "./clock.js";
 import { button, h, notice, show } from "./dom.js";
-import { blank, draft as draftOf, partial, save } from "./drafts.js";
 import { hope } from "./drain.js";
-import { contest as contestOf, numbersLatest, station as stationOf, stationsKept, stationsLatest } from "./knowledge.js";
-import { PHOTOS_FOLLOW, queued, receiptsOf, takeBack } from "./queue.js";
+import { photographed } from "./form-state.js";
+import { hasForm, viewOf } from "./form-view.js";
+import { dispatch, readForm } from "./forms.js";
+import { listedKept, refreshForm, stationsLatest } from "./knowledge.js";
+import { isRehearsing } from "./phase.js";
 import { receiptCard } from "./receipt.js";
-import { origin, rehearsal } from "./rehearsal.js";
-import { FORM_ANSWERS, nameOf, placeOf } from "./screen-form.js";
-import { expiredNotice, kindOf } from "./screen-stations.js";
+import { addressOf, backLink, discardButton, expiredNotice, nameOf, placeOf } from "./screen-parts.js";
 import { load } from "./server.js";
 import { session, smsModule } from "./session.js";
-import { valuesOf } from "./shape.js";
-import { CHECKING, KEEP_DATA, LOST, photoWords, problemWords, stateKind, stateWords, waitingWords } from "./texts.js";
-import { grouped } from "./words.js";
+import { currentPhase } from "./status.js";
+import { CHECKING, FORM_ANSWERS, KEEP_DATA, LOST, problemWords, stateKind, stateWords, waitingWords } from "./texts.js";
+import { grouped, moment } from "./words.js";
 
-/** The comparison with a newer revision. It needs the network. */
-async function conflict(work, contest, item) {
-  const [module, latest] = await Promise.all([load("conflict").catch(() => null), numbersLatest(work.contest, work.station)]);
-  return (latest?.fresh && module?.comparison(work, contest, item, latest.value)) || h("p", {}, "Revisi itu belum bisa dimuat. Cari sinyal, lalu muat ulang aplikasi.");
-}
+/**
+ * @import { Draft, FormState, Write } from "./form-state.js"
+ * @import { FormView } from "./form-view.js"
+ * @import { FormContext } from "./screen-parts.js"
+ */
 
-async function waitingCard(work, contest, item, signedIn) {
-  const words = waitingWords(item, signedIn);
-  const form = `#/isi/${work.contest}/${work.station}`;
-  if (item.state === "refused") {
-    const { title, action, detail } = problemWords(item.problem, work.kind);
-    const stale = item.problem.code === "stale-revision" && work.kind === "report";
-    return h("section", { class: "card" }, h("h2", {}, title), h("p", {}, action), detail && h("p", {}, detail), stale && (await conflict(work, contest, item)), h("div", { class: "actions" }, h("a", { class: "button", href: form }, "Buka isian")));
+/** @type {Record<string, string | undefined>} */
+const STARTS = { enter: "Isi formulir", complete: "Lengkapi formulir", correct: "Koreksi", read: "Mulai bacaan kedua" };
+/** @type {Record<string, string | undefined>} */
+const MEANINGS = {
+  held: "Angka TPS ini belum ikut dihitung sampai penahanannya dicabut.",
+  disputed: "Bacaan kedua berbeda dari formulir ini. Angkanya tetap dihitung, dan akan diperiksa lagi.",
+  certified: "Formulir ini tidak bisa diubah lagi dari sini.",
+  withdrawn: "Angka TPS ini tidak dihitung. Hubungi PPK.",
+};
+
+/** @type {(...children: unknown[]) => HTMLElement} */
+const actions = (...children) => h("div", { class: "actions" }, children);
+
+/**
+ * A button that changes the draft, and then opens it.
+ * @type {(text: string, context: FormContext, event: () => import("./step.js").FormEvent) => HTMLElement}
+ */
+const opener = (text, { work }, event) => button(text, async () => {
+  const { draft, write } = await dispatch(work, event());
+  if (draft && write?.state !== "sent") location.hash = addressOf("isi", work);
+});
+
+/**
+ * @param {FormContext} context
+ * @param {Write} write
+ * @param {boolean} isSignedIn
+ * @param {unknown} comparison
+ */
+function writeCard(context, write, isSignedIn, comparison) {
+  if (write.state === "refused") {
+    const { title, action, detail } = problemWords(write.problem, write.kind);
+    const open = h("a", { class: "button", href: addressOf("isi", write) }, "Buka isian");
+    return h("section", { class: "card" }, h("h2", {}, title), h("p", {}, action), detail && h("p", {}, detail), comparison, actions(open, discardButton(context.work, "Buang isian")));
   }
-  return h("section", { class: "card" }, h("h2", {}, words.label), h("p", {}, words.detail), h("p", { class: "hint" }, KEEP_DATA),
-    h("div", { class: "actions" }, signedIn ? button("Coba kirim sekarang", () => hope(true)) : h("a", { class: "button main", href: "#/masuk" }, "Masuk lagi"), item.state === "saved" && button("Ubah isian", async () => {
-      if (await takeBack(item.id)) location.hash = form;
-    })));
+  const { label, detail } = waitingWords(write, isSignedIn);
+  const retry = isSignedIn ? button("Coba kirim sekarang", () => hope(true)) : h("a", { class: "button main", href: "#/masuk" }, "Masuk lagi");
+  return h("section", { class: "card" }, h("h2", {}, label), h("p", {}, detail), h("p", { class: "hint" }, KEEP_DATA),
+    actions(retry, write.state === "saved" && opener("Ubah isian", context, () => ({ type: "taken-back" }))));
 }
 
-/** The state of the photos that follow a form. Refused ones can be sent as a correction. */
-function photoNotice(work, contest, record, signedIn) {
-  const { label, detail, kind } = photoWords(record.photos, signedIn);
-  const { ids, state, problem } = record.photos;
-  const again = button("Kirim foto sebagai koreksi", async () => {
-    const { revision, form } = (await numbersLatest(work.contest, work.station))?.value ?? {};
-    const base = revision >= record.receipt.revision ? { revision, form } : { revision: record.receipt.revision, form: record.form };
-    const draft = (await draftOf(work)) ?? { ...blank(work, base), values: valuesOf(base.form, contest), confirm: record.confirmed.filter((rule) => rule !== PHOTOS_FOLLOW) };
-    await save({ ...draft, photos: [...new Set([...draft.photos, ...ids.filter((id) => id !== problem?.photo)])] });
-    location.hash = `#/isi/${work.contest}/${work.station}`;
-  });
-  const retry = signedIn ? button("Coba kirim foto sekarang", () => hope(true)) : h("a", { class: "button main", href: "#/masuk" }, "Masuk lagi");
-  return notice(kind, label, detail && h("p", {}, detail), state !== "attached" && h("div", { class: "actions" }, state === "refused" ? again : retry));
-}
-
-/** Why a receipt is void. With `offer`, the officer may send its form by hand. */
-function lostNotice(work, contest, record, offer) {
-  const node = notice("bad", LOST, h("p", {}, record.news));
-  if (offer && record.lost.again) load("restore-notices").then((module) => node.append(module.offer(work, contest, record)), () => undefined);
-  return node;
-}
-
-/** The station's state on the server, for when this phone has no receipt. */
-async function known(work) {
-  const review = work.kind === "review";
-  const list = review ? await stationsLatest(work.contest) : await stationsKept(work.contest);
-  const listed = list?.value.stations.find((one) => one.code === work.station);
-  if (review) return listed;
-  const latest = await numbersLatest(work.contest, work.station);
-  return latest ? { state: latest.value.state, revision: latest.value.revision, partial: partial(latest.value.form) } : listed;
-}
-
-function starting(work, there, draft, receipt) {
-  const form = `#/isi/${work.contest}/${work.station}`;
-  const begin = (text, more = "main") => h("a", { class: `button ${more}`, href: form }, text);
-  const typed = draft && Object.keys(draft.values).length > 0;
-  const state = there?.state ?? "absent";
-  if (work.kind === "review") {
-    if (state === "absent") return notice("info", "Belum ada yang bisa dibaca ulang", h("p", {}, "Formulir TPS ini belum masuk."));
-    // A corrected form needs a new reading, unless a third reading settled it.
-    if (receipt && (receipt.receipt.revision >= there.revision || ["reviewed", "certified"].includes(state))) return null;
-    return begin(typed ? "Lanjutkan bacaan kedua" : "Mulai bacaan kedua");
+/**
+ * @param {FormContext} context
+ * @param {Draft} draft
+ */
+function draftNotice(context, { carried, observed_at, values }) {
+  const { work } = context;
+  if (!carried) {
+    const open = h("a", { class: "button main", href: addressOf("isi", work) }, work.kind === "review" ? "Lanjutkan bacaan kedua" : "Lanjutkan draf");
+    return notice("warn", "Draf di HP", h("p", {}, "Isian ini belum dikirim."), actions(open, discardButton(work)));
   }
-  if (state === "certified") return notice("info", "Sudah disahkan", h("p", {}, "Formulir ini tidak bisa diubah lagi dari sini."));
-  if (typed) return begin("Lanjutkan draf");
-  return state === "absent" ? begin("Isi formulir") : there.partial ? begin("Lengkapi formulir") : begin("Koreksi", "");
+  const facts = [observed_at && `Diisi ${moment(observed_at)}.`, values["/valid"] && `Suara sah ${grouped(values["/valid"])}.`].filter(Boolean).join(" ");
+  return notice("warn", "Draf dari masa latihan", h("p", {}, `Isian ini tidak tercatat di server. ${facts} Apakah angkanya dari C.Hasil yang asli?`),
+    actions(discardButton(work, "Hanya latihan, buang"), opener("Hasil asli, periksa dan kirim", context, () => ({ type: "called-real", observedAt: observedNow() }))));
 }
 
+/**
+ * What the server has, unless the receipt says it all.
+ * @param {FormView} view
+ * @param {FormState} form
+ */
+function serverNotice({ server, isSure, receipt, isAccepted, lost, holdReasons, release }, { work }) {
+  const { state, revision } = server;
+  if (!isSure || state === "unknown") return null;
+  if (state === "absent") {
+    if (receipt) return notice("bad", "Server tidak punya formulir TPS ini", h("p", {}, "Tanda terima di bawah tidak berlaku lagi."));
+    return work.kind === "review" && notice("info", "Belum ada yang bisa dibaca ulang", h("p", {}, "Formulir TPS ini belum masuk."));
+  }
+  const isOwn = isAccepted && revision === receipt?.receipt.revision;
+  const released = release && `Penahanan sudah dicabut. ${release.reason ?? ""}`;
+  if (isOwn && state === "reported") return released && notice("good", null, released);
+  const other = hasForm(state) && !isOwn && `Revisi ${grouped(revision)} sudah tercatat di server${receipt || lost ? ", bukan dari HP ini" : ""}.`;
+  const lines = [other, ...holdReasons.map((reason) => `Alasan: ${reason}`), MEANINGS[state], released];
+  const isReplaced = other && (receipt || lost) && stateKind(state) === "good";
+  const title = isReplaced ? `${lost ? "Formulir lain" : "Ada revisi lebih baru"}: ${stateWords(state).toLowerCase()}` : stateWords(state);
+  return notice(isReplaced ? "info" : stateKind(state), title, lines.filter(Boolean).map((line) => h("p", {}, line)));
+}
+
+/**
+ * @param {FormContext} context
+ * @param {FormState} form
+ * @param {NonNullable<FormView["photos"]>} words
+ */
+function photoNotice(context, form, { kind, label, detail }) {
+  const state = photographed(form)?.photos?.state;
+  const again = opener("Kirim foto sebagai koreksi", context, () => ({ type: "refused-photos-reopened", contest: context.contest }));
+  return notice(kind, label, detail && h("p", {}, detail), state !== "attached" && actions(state === "refused" ? again : button("Coba kirim foto sekarang", () => hope(true))));
+}
+
+/**
+ * @param {FormContext} context
+ * @param {FormState} form
+ * @param {FormView} view
+ * @param {{isSignedIn: boolean, mayResend: boolean, comparison: unknown, sms: unknown}} extras
+ */
+function nodesOf(context, form, view, { isSignedIn, mayResend, comparison, sms }) {
+  const { contest, work } = context;
+  const { write, draft } = form;
+  const { receipt, lost, photos, next } = view;
+  const resend = lost?.lost?.again && mayResend && !draft && actions(opener("Periksa dan kirim lagi", context, () => ({ type: "lost-form-reopened", contest })));
+  const old = write ? (receipt ?? lost) : lost;
+  const start = STARTS[next];
+  return [
+    !isSignedIn && !write && expiredNotice(),
+    view.isChecking && notice("warn", null, CHECKING),
+    lost ? notice("bad", LOST, h("p", {}, lost.news), resend) : view.isAccepted && receipt?.news && notice("good", "Sudah dikirim ulang", h("p", {}, receipt.news)),
+    write ? [writeCard(context, write, isSignedIn, comparison), sms] : [
+      draft && draftNotice(context, draft), serverNotice(view, form), photos && photoNotice(context, form, photos), receipt && receiptCard(receipt, contest, view.isAccepted),
+      start && h("a", { class: next === "correct" ? "button" : "button main", href: addressOf("isi", work) }, start),
+    ],
+    old && h("details", {}, h("summary", {}, "Tanda terima lama"), receiptCard(old, contest, false)),
+  ].flat().filter(Boolean);
+}
+
+/** @param {FormContext} context */
 export async function outcomeScreen(context) {
-  const work = { account: context.session.username, contest: context.contest, station: context.station, kind: kindOf(context.session.role) };
-  const [contest, station] = await Promise.all([contestOf(work.contest), stationOf(work.station)]);
-  if (!contest) throw new Error("contest not known");
+  const { work, contest } = context;
   const place = h("div", { class: "stack", "aria-live": "polite" });
-  let thereOrigin = await origin();
-  let there = await known(work);
-  let seen = null;
+  /** What arrives from the network. No drawing waits for it. */
+  const loaded = { sms: /** @type {any} */ (null), conflict: /** @type {any} */ (null), refusal: "" };
+  let drawn = "";
   let turns = 0;
+
+  async function refresh() {
+    const { write } = await readForm(work);
+    const isRead = work.kind === "report" && (await refreshForm(work));
+    if (isRead && write?.state === "refused") loaded.conflict = await load("conflict").catch(() => null);
+    // The list may be newer by its index, and yet from data that was put back.
+    if (work.kind === "review" || (isRead && ((await listedKept(work))?.index ?? 0) > ((await readForm(work)).page?.index ?? 0))) await stationsLatest(work.contest);
+    await draw();
+  }
 
   async function draw() {
     const turn = (turns += 1);
-    const [item, receipts, draft, account] = await Promise.all([queued(work), receiptsOf(work), draftOf(work), session()]);
-    const [here, { since }] = await Promise.all([origin(), rehearsal()]);
-    if (here !== thereOrigin) {
-      there = await known(work);
-      thereOrigin = here;
-    }
-    const stuck = item?.kind === "report" && item.state !== "refused" && (item.sms || item.failures > 0 || !navigator.onLine || !account?.token);
-    const sms = stuck && account?.sms && (await (await smsModule())?.smsCard(item, account.sms));
+    const [form, phase, listed, account] = await Promise.all([readForm(work), currentPhase(), listedKept(work), session()]);
+    const { write, page } = form;
+    const isSignedIn = Boolean(account?.token);
+    const isStuck = write?.kind === "report" && write.state !== "refused" && (write.sms || write.failures > 0 || !navigator.onLine || !isSignedIn);
+    const sms = isStuck && account?.sms && (await loaded.sms?.smsCard(write, account.sms));
     // A later call may have overtaken this one.
     if (!context.alive() || turn < turns) return;
-    if (item?.state === "refused" && FORM_ANSWERS.includes(item.problem.code) && !item.problem.photo) {
-      location.replace(`#/isi/${work.contest}/${work.station}`);
-      return;
+    const problem = write?.state === "refused" ? write.problem : null;
+    if (problem && FORM_ANSWERS.includes(problem.code ?? "") && !problem.photo) return location.replace(addressOf("isi", work));
+    const isConflict = problem?.code === "stale-revision" && work.kind === "report";
+    if (isConflict && loaded.refusal !== write?.key) {
+      Object.assign(loaded, { refusal: write?.key, conflict: null });
+      void refresh();
     }
-    const last = receipts.at(-1);
-    const receipt = last?.lost ? undefined : last;
-    const checking = awaitsCheck(last, here);
-    const photographed = receipts.filter((one) => one.photos && !one.lost).at(-1);
-    const photos = photographed && photoWords(photographed.photos, Boolean(account?.token));
-    const text = JSON.stringify([sms && [item.sms, account.sms], item?.state, item?.problem, photos, receipt?.id, last?.news, checking, here, since, Boolean(receipt?.proof?.text), Boolean(receipt?.proof?.invalid), Boolean(draft), Boolean(account?.token)]);
-    if (text === seen) return;
-    seen = text;
-    const accepted = receipt && { state: receipt.state, revision: receipt.receipt.revision };
-    const state = accepted && (there?.revision ?? 0) < accepted.revision ? accepted : (there ?? accepted);
-    const newer = accepted && state.revision > accepted.revision && notice("warn", `Ada revisi lebih baru: ${grouped(state.revision)}`, h("p", {}, `Bukan dari HP ini. Status sekarang: ${stateWords(state.state)}.`));
-    const nodes = item
-      ? [sms, await waitingCard(work, contest, item, Boolean(account?.token)), receipt && receiptCard(receipt, contest)]
-      : [newer, photographed && photoNotice(work, contest, photographed, Boolean(account?.token)), receipt ? receiptCard(receipt, contest) : state && state.state !== "absent" && notice(last ? "info" : stateKind(state.state), last ? "Formulir lain" : stateWords(state.state), h("p", {}, `Revisi ${grouped(state.revision)} sudah tercatat di server.`)), starting(work, state, draft, receipt)];
+    const comparison = isConflict && ((page && loaded.conflict?.comparison(work, contest, write, page.value)) || h("p", {}, "Revisi itu belum termuat. Perlu sinyal."));
     // A form that is sent during a rehearsal would be deleted with it.
-    nodes.unshift(checking && notice("warn", null, CHECKING), last?.lost ? lostNotice(work, contest, last, !item && !draft && !since) : last?.news && notice("good", "Sudah dikirim ulang", h("p", {}, last.news)));
-    if (receipt && !item && !account?.token) nodes.unshift(expiredNotice());
-    if (last?.lost) nodes.push(h("details", {}, h("summary", {}, "Tanda terima lama"), receiptCard(last, contest, false)));
-    // A conflict waits for the network, so a later call may have drawn another state.
-    if (context.alive() && text === seen) place.replaceChildren(...nodes.filter(Boolean));
-    if (receipt && !item) void stationsLatest(work.contest);
+    const nodes = nodesOf(context, form, viewOf(form, { phase, listed, isSignedIn }), { isSignedIn, mayResend: !isRehearsing(phase), comparison, sms });
+    // An unchanged screen stays, with its focus and its open parts.
+    const text = [...nodes.map((node) => /** @type {Node} */ (node).textContent), JSON.stringify(write?.sms)].join();
+    if (text !== drawn) place.replaceChildren(...nodes);
+    drawn = text;
   }
 
-  await follow(context, draw);
-  if (!context.alive() || seen === null) return;
-  show(nameOf(station), placeOf(station, contest, false), place, h("p", {}, h("a", { class: "link", href: "#/" }, "Kembali ke daftar TPS")));
+  void smsModule().then((module) => module && ((loaded.sms = module), draw()));
+  await follow(context, draw, refresh);
+  if (context.alive()) show(nameOf(context.station), placeOf(context, false), place, backLink());
 }

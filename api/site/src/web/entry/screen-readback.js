@@ -1,17 +1,17 @@
 // Every number once more, large and in words, before anything is sent.
 
 import { check } from "./checks.js";
-import { button, h, notice, show } from "./dom.js";
-import { draft as draftOf, reasonAsked, reasonMissing } from "./drafts.js";
+import { button, h, notice, shield, show } from "./dom.js";
 import { drain } from "./drain.js";
 import { COUNT_KINDS } from "./form-kind.js";
-import { contest as contestOf, station as stationOf } from "./knowledge.js";
-import { photosOf } from "./photos.js";
-import { enqueue, queued } from "./queue.js";
-import { placeOf } from "./screen-form.js";
-import { kindOf } from "./screen-stations.js";
-import { boxesOf, formOf, missingPhotos, numberAt, partsOf, valuesOf, votePointers } from "./shape.js";
+import { photoOutlook } from "./form-photos.js";
+import { isPending, reasonAsked, reasonMissing } from "./form-state.js";
+import { readForm } from "./forms.js";
+import { listedKept } from "./knowledge.js";
+import { addressOf, placeOf, reopen } from "./screen-parts.js";
+import { boxesOf, formOf, numberAt, partsOf, valuesOf, votePointers } from "./shape.js";
 import { grouped, inWords } from "./words.js";
+import { submit } from "./writes.js";
 
 function entry(box, label, values, before) {
   const number = numberAt(values, box.pointer);
@@ -64,18 +64,26 @@ function outlook(flags, draft) {
   ].filter(Boolean);
 }
 
+/** What becomes of the photos, in one line. */
+function photoLine(draft, { earlier, keptCount }) {
+  const goneCount = earlier.ids.length - keptCount;
+  const parts = [draft.photos.length > 0 && `${draft.photos.length} foto ikut dikirim.`, keptCount > 0 && `${keptCount} foto lama tetap tercatat.`, goneCount > 0 && `${goneCount} foto lama diganti atau dihapus.`];
+  return parts.filter(Boolean).join(" ");
+}
+
 export async function readbackScreen(context) {
-  const work = { account: context.session.username, contest: context.contest, station: context.station, kind: kindOf(context.session.role) };
-  const [contest, station, draft, item] = await Promise.all([contestOf(work.contest), stationOf(work.station), draftOf(work), queued(work)]);
-  const [form, there] = [`#/isi/${work.contest}/${work.station}`, `#/tps/${work.contest}/${work.station}`];
-  if (!contest || !draft || boxesOf(contest).some((box) => numberAt(draft.values, box.pointer) === null) || reasonMissing(draft) || (item && item.state !== "refused")) {
-    location.replace(item && item.state !== "refused" ? there : form);
-    return;
-  }
+  const { work, contest, station } = context;
+  const form = await readForm(work);
+  const { draft } = form;
+  if (!context.alive()) return;
+  if (!draft || draft.carried || isPending(form)) return location.replace(addressOf("tps", work));
+  if (boxesOf(contest).some((box) => numberAt(draft.values, box.pointer) === null) || reasonMissing(draft)) return location.replace(addressOf("isi", work));
   const before = draft.base.form && work.kind === "report" && !draft.count_kind ? valuesOf(draft.base.form, contest) : null;
   const changes = before === null ? 0 : boxesOf(contest).filter((box) => numberAt(before, box.pointer) !== numberAt(draft.values, box.pointer)).length;
   const flags = check(draft.values, contest, station);
-  const missing = draft.photos.length > 0 ? missingPhotos(contest, await photosOf(draft.photos)) : [];
+  const photos = await photoOutlook(form, draft, contest);
+  const missing = photos.ids.length > 0 ? photos.missing : [];
+  const photoWords = photoLine(draft, photos);
   if (!context.alive()) return;
   const stop = h("div", { role: "alert" });
   let question = votePointers(contest).every((pointer) => numberAt(draft.values, pointer) === 0);
@@ -84,19 +92,23 @@ export async function readbackScreen(context) {
       question = false;
       send.textContent = "Ya, kirim";
       stop.replaceChildren(notice("warn", "Semua suara nol", h("p", {}, "Benarkah di kertas tidak ada satu pun suara sah?")));
+      shield();
       return;
     }
-    if (!(await enqueue(draft, formOf(draft.values, contest)))) {
-      stop.replaceChildren(notice("bad", "Angka di layar ini tidak dikirim", h("p", {}, "Revisi lain dari formulir ini sedang dikirim dari HP ini. Catat angka ini, lalu kirim sebagai koreksi setelah revisi itu diterima.")));
+    // A reading applies to the current revision.
+    const revision = work.kind === "review" ? ((await listedKept(work))?.revision ?? 0) : undefined;
+    if (!(await submit(form, formOf(draft.values, contest), revision))) {
+      stop.replaceChildren(notice("bad", "Angka di layar ini tidak dikirim", h("p", {}, "Isian ini sudah diubah atau dikirim dari tab lain."), button("Lihat keadaan terbaru", reopen)));
       return;
     }
-    location.replace(there);
+    location.replace(addressOf("tps", work));
     void drain();
   }, { class: "main" });
-  show("Baca ulang", placeOf(station, contest), h("p", { class: "lead" }, "Bacakan keras-keras dan cocokkan setiap angka dengan kertas, juga hurufnya."),
+  show("Baca ulang", placeOf(context), h("p", { class: "lead" }, "Bacakan keras-keras dan cocokkan setiap angka dengan kertas, juga hurufnya."),
     draft.count_kind && notice("warn", COUNT_KINDS[draft.count_kind], h("p", {}, "Formulir ini menggantikan semua angka sebelumnya dari TPS ini, dan ditandai di halaman umum.")),
-    before !== null && notice("info", changes === 0 ? "Tidak ada yang berubah" : `${changes} angka berubah dari revisi ${grouped(draft.base.revision)}`), ...outlook(flags, draft),
+    before !== null && notice("info", changes === 0 ? "Tidak ada angka yang berubah" : `${changes} angka berubah dari revisi ${grouped(draft.base.revision)}`), ...outlook(flags, draft),
     missing.length > 0 && notice("warn", "Foto belum lengkap", h("p", {}, `Belum ada halaman ${missing.map(({ label }) => label).join(", ")}.`)),
-    partsOf(contest).map((part) => partNode(part, draft.values, before)), draft.photos.length > 0 && h("p", {}, `${draft.photos.length} foto ikut dikirim.`),
-    h("div", { class: "foot" }, stop, h("div", { class: "foot-row" }, h("a", { class: "button", href: form }, "Perbaiki"), send)));
+    partsOf(contest).map((part) => partNode(part, draft.values, before)), photoWords && h("p", {}, photoWords),
+    // The buttons come after the last number, and not where "Baca ulang" was.
+    stop, h("div", { class: "foot-row" }, h("a", { class: "button", href: addressOf("isi", work) }, "Perbaiki"), send));
 }

@@ -2,7 +2,8 @@
 
 import { canScan } from "./camera.js";
 import { announce, button, h, notice, point, show } from "./dom.js";
-import { queueOf, queueOfAll } from "./queue.js";
+import { writesOf } from "./forms.js";
+import { storageNotice } from "./screen-parts.js";
 import { load } from "./server.js";
 import { signIn } from "./session.js";
 import { leavingWords, signInWords } from "./texts.js";
@@ -15,7 +16,7 @@ function field(id, label, properties, hint = null) {
 const plain = { autocapitalize: "none", autocorrect: "off", spellcheck: "false" };
 
 async function others(username) {
-  const accounts = [...new Set((await queueOfAll()).map((item) => item.account))].filter((account) => account !== username);
+  const accounts = [...new Set((await writesOf()).map((item) => item.account))].filter((account) => account !== username);
   if (accounts.length === 0) return null;
   return notice("info", "Ada kiriman yang menunggu", h("p", {}, `Kiriman milik akun ${accounts.join(", ")} tetap tersimpan dan baru dikirim setelah akun itu masuk.`));
 }
@@ -23,7 +24,7 @@ async function others(username) {
 /** The warning shown while another account is signed in. */
 async function leaving(session) {
   if (!session?.token) return null;
-  const words = leavingWords((await queueOf(session.username)).length, session);
+  const words = leavingWords((await writesOf(session.username)).length, session);
   return notice("warn", `HP ini sedang dipakai akun ${session.username}`, h("p", {}, "Masuk sebagai akun lain mengeluarkan akun itu."), words.map((text) => h("p", {}, text)), h("a", { class: "button", href: "#/" }, "Kembali ke daftar TPS"));
 }
 
@@ -122,7 +123,7 @@ export async function signInScreen(context) {
       enter.click();
     }
   });
-  show("Masuk", h("p", { class: "lead" }, "Untuk petugas KPPS: kirim angka formulir C.Hasil dari TPS. Bisa diisi tanpa sinyal."), current, again, waiting, form);
+  show("Masuk", h("p", { class: "lead" }, "Untuk petugas KPPS: kirim angka formulir C.Hasil dari TPS. Bisa diisi tanpa sinyal."), current, again, waiting, storageNotice(), form);
   if (session) username.input.value = session.username;
   if (offered) fill(offered);
   context.went();

@@ -25,8 +25,9 @@ export function reached() {
   return answered;
 }
 
-async function bodyOf(response, wantsText) {
+async function bodyOf(response, wantsText, wantsFile) {
   const type = response.headers.get("Content-Type") ?? "";
+  if (wantsFile && response.ok) return response.blob();
   const plain = response.ok && type.startsWith("text/plain");
   if (!type.includes("json") && !(plain && wantsText)) return null;
   try {
@@ -56,8 +57,8 @@ function fetchEither(path, options) {
   }).finally(() => clearTimeout(timer));
 }
 
-/** Returns {status, body, retryAfterMs, replay}, or null without a response. The outcome is then unknown. */
-async function ask(path, options, deadlineMs) {
+/** Returns {status, body, retryAfterMs, index}, or null without a response. The outcome is then unknown. */
+async function ask(path, options, deadlineMs, wantsFile = false) {
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), deadlineMs);
   try {
@@ -66,11 +67,11 @@ async function ask(path, options, deadlineMs) {
     const all = { cache: "no-store", ...options, signal: abort.signal, credentials: needsCookie ? "same-origin" : usual, redirect: "error" };
     const response = await (repeatable ? fetchEither(path, all) : fetch(path, all));
     noteServerTime(response.headers.get("Date"));
-    const body = await bodyOf(response, path.startsWith("/log/"));
+    const body = await bodyOf(response, path.startsWith("/log/"), wantsFile);
     // A truncated body counts as none.
     answered = body !== undefined;
     if (!answered) return null;
-    return { status: response.status, body, retryAfterMs: retryAfterMs(response.headers.get("Retry-After")), replay: response.headers.get("Idempotent-Replay") === "true" };
+    return { status: response.status, body, retryAfterMs: retryAfterMs(response.headers.get("Retry-After")), index: Number(response.headers.get("Rakit-Index")) || undefined };
   } catch {
     answered = false;
     return null;
@@ -91,6 +92,11 @@ export function get(path, token) {
   return ask(`/api/v1${path}`, { headers: bearer(token), cache: "no-cache" }, READ_MS_MAX);
 }
 
+/** A stored photo. The body is a Blob. */
+export function getPhoto(hash, token) {
+  return ask(`/api/v1/attachments/${hash}`, { headers: bearer(token), cache: "default" }, UPLOAD_MS_MAX, true);
+}
+
 /** A text file of the transparency log. */
 export function getLog(path) {
   return ask(`/log${path}`, {}, READ_MS_MAX);
@@ -109,12 +115,17 @@ function nodeWorks(answer) {
   return Boolean(sha256 || code === "overloaded" || (code && [400, 413, 415, 422].includes(answer.status)));
 }
 
+/** The address of the upload nodes, or "". A worker has no page, and gets it in its URL. */
+export function uploadOrigin() {
+  return (globalThis.document ? document.querySelector("meta[name=unggah]")?.content : new URL(location.href).searchParams.get("unggah")) ?? "";
+}
+
 /** Uploads to the upload nodes if the page names their address. If they fail, it uploads to the app's own host. */
 export async function upload(token, blob) {
   // With "no-store", Chrome would repeat the CORS preflight for each photo.
   const options = { method: "POST", headers: { ...bearer(token), "Content-Type": blob.type }, body: blob, cache: "default" };
   const post = (origin) => ask(`${origin}/api/v1/attachments`, options, UPLOAD_MS_MAX);
-  const origin = performance.now() >= skipUntil && document.querySelector("meta[name=unggah]")?.content;
+  const origin = performance.now() >= skipUntil && uploadOrigin();
   const first = origin ? await post(origin) : null;
   const answer = nodeWorks(first) ? first : await post("");
   // One fallback proves nothing, because the phone's own link may have failed.

@@ -72,13 +72,12 @@ export async function smsModule() {
   return (await session())?.sms && load("sms").catch(() => null);
 }
 
-/** Signs out locally, then at the server. Returns whether the server's session ended. */
+/** Signs out locally. It does not wait for the server, which ends the session if it gets the request. */
 export async function signOut() {
   const now = await session();
   await remove("meta", ID);
   changed();
-  if (!now?.token) return true;
+  if (!now?.token) return;
   const key = await keyOf({ sign_out: now.token });
-  const answer = await send("DELETE", "/api/v1/session", now.token, { "Idempotency-Key": key }, null);
-  return answer !== null && (answer.status === 204 || answer.status === 401);
+  void send("DELETE", "/api/v1/session", now.token, { "Idempotency-Key": key }, null);
 }

@@ -103,6 +103,11 @@ export function partyCheck({ id, pointers }, { values, subtotals = {}, differenc
   return { sum, paper, empty, pair, agreed, done: agreed && empty.length === 0 };
 }
 
+/** Each party's sum as its subtotal. In a correction, only a party that is changed needs the paper's again. */
+export function subtotalsOf(values, contest) {
+  return Object.fromEntries(partyLists(contest).map((list) => [list.id, String(partyCheck(list, { values }).sum)]));
+}
+
 /** The pages of a DPD form. Its candidates take one page or several, so pages have names and no numbers. */
 const DPD_PAGES = ["pertama (data pemilih)", "suara calon", "terakhir (suara sah dan tidak sah)"].map((label, position) => ({ pages: [position + 1], label }));
 

@@ -4,8 +4,8 @@
 
 import { canonical } from "./canonical.js";
 import { clockIsWrong } from "./clock.js";
-import { button, h, notice } from "./dom.js";
-import { update } from "./queue.js";
+import { askingButton, button, h, notice } from "./dom.js";
+import { dispatch, dispatchPhase } from "./forms.js";
 
 const VERSION = "RK1";
 const ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-*";
@@ -155,10 +155,22 @@ function numberField(numbers, number, redraw) {
     h("select", { id: "nomor-sms", "aria-describedby": "nomor-sms-ket", onchange: choose }, options));
 }
 
+/** Stores that a message may leave the phone. Returns false if the write has been withdrawn or has its outcome. */
+async function noteOpened(item, number, link) {
+  const { write } = await dispatch(item, { type: "sms-opened", write: item, number, link });
+  return write?.key === item.key && write.state === "sent";
+}
+
+/** A phone without internet learns of a rehearsal's end only from the answer to its SMS. */
+function rehearsalEnd() {
+  const words = () => ["Lakukan ini hanya kalau balasan SMS menyebut uji coba sudah selesai. Isian ini lalu menjadi draf, dan kiriman berikutnya dihitung."];
+  return askingButton("Akhiri latihan di HP ini", "Latihan sudah selesai?", words, "Ya, akhiri", () => dispatchPhase({ type: "passed", passed: "declared" }));
+}
+
 /** Before the first tap. */
 function offer(item, texts, number, links) {
   const start = button("Kirim lewat SMS", async () => {
-    if (await update(item, { state: "sent", sms: { number, opened: [links[0]] } })) location.href = links[0];
+    if (await noteOpened(item, number, links[0])) location.href = links[0];
   }, { class: "main wide" });
   return [h("p", {}, `Angka formulir ini muat dalam ${texts.length} SMS ke ${number}. Tarif SMS biasa berlaku.`, item.photos.length > 0 && " Foto menyusul saat ada internet."),
     notice("warn", null, h("p", {}, "Setelah tombol ini ditekan, isian dianggap terkirim dan tidak bisa diubah. Koreksi baru bisa dibuat saat ada internet.")), start];
@@ -170,12 +182,13 @@ function messageLinks(item, texts, number, links) {
   const anchor = (link, position) => {
     const name = links.length === 1 ? "SMS" : `SMS ${position + 1} dari ${links.length}`;
     const opened = item.sms.opened.includes(link);
-    const note = () => opened || update(item, { sms: { number, opened: [...item.sms.opened, link] } });
+    const note = () => opened || noteOpened(item, number, link);
     return h("a", { class: link === next ? "button main" : "button", href: link, onclick: note }, `Buka ${opened ? "lagi " : ""}${name}`);
   };
   return [h("p", {}, `Kirim ${links.length === 1 ? "SMS itu" : `${links.length} SMS ini satu per satu`} ke ${number}, tanpa mengubah isinya. Angka baru tercatat kalau ada balasan DITERIMA.`),
     h("div", { class: "stack" }, links.map(anchor)),
-    h("details", {}, h("summary", {}, "SMS kosong? Salin teksnya"), texts.map((text) => h("p", {}, h("code", {}, text))))];
+    h("details", {}, h("summary", {}, "SMS kosong? Salin teksnya"), texts.map((text) => h("p", {}, h("code", {}, text)))),
+    item.content.count_kind === "rehearsal" ? rehearsalEnd() : ""];
 }
 
 /** The card for a write that waits for a network; null if SMS is not possible for it. */

@@ -94,8 +94,9 @@ async function attempt(names, work, mode = "readwrite") {
 function freeSpace() {
   return attempt(["receipts", "photos"], async ({ receipts, photos }) => {
     for (const record of (await receipts.all()).sort((left, right) => left.kept_at - right.kept_at)) {
-      if (record.photos?.state !== "attached" || !(await photos.get(record.photos.ids[0]))) continue;
-      for (const id of record.photos.ids) await photos.remove(id);
+      const ids = record.photos?.state === "attached" ? record.photos.ids : [];
+      if (!(await Promise.all(ids.map((id) => photos.get(id)))).some(Boolean)) continue;
+      for (const id of ids) await photos.remove(id);
       return true;
     }
     return false;

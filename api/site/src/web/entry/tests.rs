@@ -8,7 +8,7 @@ use http_body_util::BodyExt as _;
 use tally::organiser::{Image, Organiser};
 use tower::ServiceExt as _;
 
-use super::{BUNDLE, SOURCES, build_bundle, loads_first, routes};
+use super::{BUNDLE, build_bundle, files, routes};
 use crate::page::Page;
 
 /// Size budget for a first visit, in compressed bytes.
@@ -29,7 +29,7 @@ async fn entry_page_references_only_served_files() {
     let page = String::from_utf8(body).unwrap();
     assert!(!page.contains("{{") && !page.contains("<style") && !page.contains("://"), "{page}");
     let named: Vec<&str> = page.split('"').filter(|text| text.starts_with("/entri/")).collect();
-    assert!(named.len() > 20, "{named:?}");
+    assert!(named.iter().any(|path| path.ends_with("/modules.js")), "{named:?}");
     for path in named {
         let (status, headers, body) = get(path, ("accept", "*/*")).await;
         assert!(status == StatusCode::OK && !body.is_empty(), "{path}");
@@ -43,10 +43,10 @@ async fn service_worker_lists_the_files_needed_on_first_visit() {
     assert_eq!(headers["cache-control"], "no-cache");
     let worker = String::from_utf8(body).unwrap();
     assert!(!worker.contains("{{"), "{worker}");
-    let files = worker.lines().find(|line| line.starts_with("const FILES")).unwrap();
-    for source in SOURCES {
-        let address = format!("\"/entri/{}/{}\"", BUNDLE.version, source.name);
-        assert_eq!(files.contains(&address), loads_first(source), "{address}");
+    let listed = worker.lines().find(|line| line.starts_with("const FILES")).unwrap();
+    for file in files(&Organiser::default()) {
+        let address = format!("\"/entri/{}/{}\"", BUNDLE.version, file.name);
+        assert_eq!(listed.contains(&address), file.loads_first(), "{address}");
     }
 }
 
@@ -73,8 +73,8 @@ async fn unknown_version_or_file_of_the_entry_app_is_404() {
 async fn first_visit_fits_the_size_budget() {
     BUNDLE.compress();
     let mut paths = vec!["/entri/".to_owned(), "/entri/sw.js".to_owned()];
-    let first = SOURCES.iter().filter(|source| loads_first(source));
-    paths.extend(first.map(|source| format!("/entri/{}/{}", BUNDLE.version, source.name)));
+    let first = files(&Organiser::default()).into_iter().filter(super::File::loads_first);
+    paths.extend(first.map(|file| format!("/entri/{}/{}", BUNDLE.version, file.name)));
     let mut bytes = 0;
     for path in &paths {
         bytes += get(path, ("accept-encoding", "gzip, br")).await.2.len();

@@ -2,6 +2,7 @@
 
 const STATES = {
   absent: "Belum masuk",
+  unknown: "Belum diperiksa",
   withdrawn: "TPS ditarik",
   reported: "Diterima",
   reviewed: "Sesuai (dibaca dua kali)",
@@ -16,8 +17,8 @@ export function stateWords(state) {
 
 /** How a state looks: good, warn or plain. */
 export function stateKind(state) {
-  if (state === "absent") return "plain";
-  return state === "held" || state === "disputed" ? "warn" : "good";
+  if (state === "absent" || state === "unknown") return "plain";
+  return ["held", "disputed", "withdrawn"].includes(state) ? "warn" : "good";
 }
 
 const ROLES = {
@@ -37,14 +38,15 @@ export function roleWords(role) {
 const SCANNER_DOWN = "Pemeriksa virus di server sedang tidak menjawab.";
 export const KEEP_DATA = "Jangan hapus data peramban, dan buka aplikasi ini lagi dalam sehari: yang belum diterima hanya ada di HP ini.";
 export const LOST = "Tanda terima tidak berlaku";
-export const CHECKING = "Data server dipulihkan, dan tanda terima belum diperiksa. Biarkan aplikasi terbuka di tempat yang ada sinyal. Kalau lama, muat ulang aplikasi.";
+export const CHECKING = "Data server berubah, dan tanda terima belum diperiksa. Biarkan aplikasi terbuka di tempat yang ada sinyal. Kalau lama, muat ulang aplikasi.";
 
 /** The state of the photos that follow a form: {label, detail, kind}. */
-export function photoWords({ ids, state, why, progress, problem }, signedIn) {
+export function photoWords(photos) {
+  const { ids, kept = [], state, why, progress, problem } = photos;
   if (state === "attached") return { label: `${ids.length} foto sudah diterima`, detail: null, kind: "good" };
   if (state === "refused") return { label: "Foto belum tercatat", detail: problem ? (problem.detail ?? problem.title) : "Formulir ini sudah tidak menunggu foto. Kirim sebagai koreksi kalau foto Anda perlu ikut tercatat.", kind: "bad" };
   const cause = why === "scanner-unavailable" ? SCANNER_DOWN : progress ? `Mengunggah foto ${progress[0] + 1} dari ${progress[1]}.` : why && why !== "silence" ? "Server sedang sibuk." : "Menunggu sinyal.";
-  return { label: `${ids.length} foto menyusul`, detail: `Angka sudah diterima. ${signedIn ? `${cause} Aplikasi mencoba lagi sendiri.` : "Masuk lagi supaya foto dikirim."} ${KEEP_DATA}`, kind: "warn" };
+  return { label: `${ids.length - kept.length || "Perubahan"} foto menyusul`, detail: `Angka sudah diterima. ${cause} Aplikasi mencoba lagi sendiri. ${KEEP_DATA}`, kind: "warn" };
 }
 
 /** The state of a write in the queue: {label, detail, kind}. */
@@ -53,7 +55,7 @@ export function waitingWords(item, signedIn) {
   if (!signedIn) return { label: item.state === "sent" ? "Terkirim" : "Tersimpan di HP", detail: "Masuk lagi supaya pengiriman dilanjutkan. Isian tidak hilang.", kind: "warn" };
   if (item.sms) return { label: "Lewat SMS", detail: "Saat ada internet, aplikasi mengambil tanda terima; formulir tidak tercatat dua kali.", kind: "info" };
   if (item.state === "sent") return { label: item.failures > 0 ? "Terkirim, belum dijawab" : "Terkirim", detail: "Menunggu jawaban server. Kalau sinyal putus, aplikasi menanyakan lagi dengan kunci yang sama; formulir tidak tercatat dua kali.", kind: "info" };
-  return { label: "Tersimpan di HP", detail: "Menunggu sinyal. Boleh ditutup; aplikasi mengirim sendiri saat dibuka dan ada sinyal.", kind: "info" };
+  return { label: "Tersimpan di HP", detail: "Menunggu sinyal. Boleh ditutup, tetapi buka lagi saat ada sinyal sampai tertulis Diterima.", kind: "info" };
 }
 
 const PROBLEMS = {
@@ -72,6 +74,9 @@ const PROBLEMS = {
   "too-many-requests": ["Terlalu banyak permintaan", "Tunggu sebentar. Aplikasi mencoba lagi sendiri."],
   "precondition-required": ["Aplikasi perlu dimuat ulang", "Muat ulang aplikasi lalu kirim lagi. Isian tetap tersimpan di HP."],
 };
+
+/** Refusals that the officer resolves in the form. */
+export const FORM_ANSWERS = ["confirmation-required", "invalid-form"];
 
 /** Refusals for which the server's detail is shown too. */
 const SERVER_TEXTS = ["bad-request", "invalid-form", "gone", "infected"];

@@ -1,0 +1,63 @@
+// An open form: the screen's copy of the draft, which is saved a moment after each change.
+
+import { dispatch } from "./forms.js";
+import { openDraft } from "./step-draft.js";
+
+const SAVE_MS = 250;
+
+export class Editor {
+  /** Whether the officer has changed anything since the form was opened. */
+  isTouched = false;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  timer;
+  saving = Promise.resolve(true);
+
+  /**
+   * @param {import("./form-state.js").FormState} form
+   * @param {any} contest
+   * @param {import("./phase.js").Phase} phase
+   * @param {(isSaved: boolean) => void} report Gets the result of each save.
+   */
+  constructor(form, contest, { ends }, report) {
+    this.form = form;
+    this.draft = structuredClone(openDraft(form, contest));
+    this.contest = contest;
+    this.ends = ends;
+    this.report = report;
+  }
+
+  /**
+   * Stores the typed fields together with an event.
+   * @param {import("./form-photos.js").Change | {type: "edited"}} event
+   * @param {{id: string}} [photo]
+   */
+  async change(event, photo) {
+    const { draft, contest, ends } = this;
+    this.isTouched = true;
+    this.form = await dispatch(this.form.work, { ...event, editor: { draft, contest, ends } }, photo);
+    draft.photos = this.form.draft?.photos ?? [];
+    draft.replaced = this.form.draft?.replaced;
+  }
+
+  saveSoon() {
+    this.isTouched = true;
+    this.timer ??= setTimeout(() => this.save(), SAVE_MS);
+  }
+
+  /** Resolves to whether the draft is stored. */
+  save() {
+    clearTimeout(this.timer);
+    this.timer = undefined;
+    this.saving = this.saving.then(async () => {
+      const isSaved = await this.change({ type: "edited" }).then(() => true, (error) => (console.warn("save", error), false));
+      this.report(isSaved);
+      return isSaved;
+    });
+    return this.saving;
+  }
+
+  /** Saves what has been typed since the last save. */
+  flush() {
+    return this.timer === undefined ? this.saving : this.save();
+  }
+}
