@@ -4,6 +4,7 @@
 //! Invariant: the script uses only the officer listener, like a phone. `tests::browser` kills and starts nodes on the
 //! script's behalf.
 
+mod model;
 mod restore;
 
 use std::net::TcpListener;
