@@ -101,6 +101,9 @@ sub vcl_recv {
     if (req.url ~ "^/(cari|b|api/v1/search)\?" && req.url ~ "[?&]q=") {
         set req.http.Rakit-Query = "&q=" + regsub(req.url, "^[^?]*\?(?:.*&)?q=([^&]*).*$", "\1");
     }
+    if (req.url ~ "^/cari\?" && req.url ~ "[?&]halaman=[0-9]{1,2}(&|$)") {
+        set req.http.Rakit-Query = req.http.Rakit-Query + "&halaman=" + regsub(req.url, "^[^?]*\?(?:.*&)?halaman=([0-9]{1,2})(?:&.*)?$", "\1");
+    }
     if (req.url ~ "^/janggal/" && req.url ~ "[?&]sesudah=") {
         set req.http.Rakit-Query = "&sesudah=" + regsub(req.url, "^[^?]*\?(?:.*&)?sesudah=([^&]*).*$", "\1");
     }

@@ -16,7 +16,7 @@ pub fn page(view: &dyn StateView, matches: &[SearchMatch]) -> Result<SearchPage,
             SearchMatch::Station(code) => station(view, *code)?,
         });
     }
-    Ok(SearchPage { results, options: Vec::new() })
+    Ok(SearchPage { results, ..SearchPage::default() })
 }
 
 fn region(view: &dyn StateView, code: RegionCode) -> Result<Option<SearchResult>, ReadError> {

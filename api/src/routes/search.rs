@@ -25,7 +25,7 @@ pub(super) async fn search(
     let text =
         params.words("q")?.ok_or_else(|| Problem::invalid_field("q", texts::search_empty()))?.to_owned();
     let view = state.view(options).await?;
-    let outcome = state.api.0.search.find(view, text, limit, address).await?;
+    let outcome = state.api.0.search.find(view, text, 0..limit, address).await?;
     let found = outcome.found.ok_or_else(|| Problem::new(Code::Overloaded))?;
     page(ViewStamp::of(&*outcome.view), &found)
 }

@@ -35,6 +35,7 @@ async fn haproxy_fails_over_to_live_nodes() {
     let http = cluster.http();
     promises::page_is_fetched_once(http, &proxy).await;
     promises::receipt_code_reaches_a_node(http, &proxy).await;
+    promises::search_page_number_reaches_a_node(http, &proxy).await;
     promises::writes_are_refused(http, &proxy).await;
     promises::readers_survive_a_killed_node(&cluster, &proxy, 1).await;
     promises::officers_reach_nodes(&cluster, &proxy).await;

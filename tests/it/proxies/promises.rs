@@ -61,6 +61,14 @@ pub(super) async fn receipt_code_reaches_a_node(http: &Client, proxy: &Proxy) {
     }
 }
 
+/// The proxy keeps the pages of a search apart.
+pub(super) async fn search_page_number_reaches_a_node(http: &Client, proxy: &Proxy) {
+    for (query, is_later) in [("q=wilayah", false), ("q=wilayah&halaman=2", true)] {
+        let answer = proxy.get(http, &format!("/cari?{query}")).await.expect_status(200);
+        assert_eq!(answer.text.contains("/cari?q=wilayah&#38;halaman=1"), is_later, "{answer:?}");
+    }
+}
+
 pub(super) async fn concurrent_requests_are_coalesced(http: &Client, proxy: &Proxy) {
     let page = format!("/{CONTEST}/32");
     let answers = join_all((0..CONCURRENT).map(|_| proxy.get(http, &page))).await;

@@ -32,6 +32,7 @@ async fn cached_pages_are_served_while_all_nodes_are_down() {
     let http = cluster.http();
     promises::page_is_fetched_once(http, &proxy).await;
     promises::receipt_code_reaches_a_node(http, &proxy).await;
+    promises::search_page_number_reaches_a_node(http, &proxy).await;
     promises::concurrent_requests_are_coalesced(http, &proxy).await;
     promises::writes_are_refused(http, &proxy).await;
     promises::readers_survive_a_killed_node(&cluster, &proxy, 1).await;

@@ -7,13 +7,30 @@ use super::regions::PathStep;
 use super::sets;
 
 /// Response of `/search`.
-#[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct SearchPage {
     /// Best match first.
     pub results: Vec<SearchResult>,
     /// Parties and candidates; missing when none was found.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub options: Vec<OptionResult>,
+    /// Constituencies; missing when none was found.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub constituencies: Vec<ConstituencyResult>,
+    /// An Indonesian sentence, if the best matching villages lack the query's station number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub notice: Option<String>,
+}
+
+/// A constituency of an election.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct ConstituencyResult {
+    /// ID of its contest.
+    pub contest: String,
+    /// The contest's name.
+    pub name: String,
+    /// The region whose results include all its votes.
+    pub region: String,
 }
 
 /// A party or a candidate.
@@ -28,6 +45,9 @@ pub struct OptionResult {
     pub number: String,
     /// Name of the candidate or party.
     pub name: String,
+    /// The short name that the organiser chose, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub short_name: Option<String>,
     /// A candidate's party.
     #[schema(required)]
     pub party: Option<String>,

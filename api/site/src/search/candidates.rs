@@ -2,13 +2,16 @@
 //!
 //! Invariant: a search is one pass over the names, and gives the same answer on every node.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api_contract::ballot::ballot;
 use api_contract::dto::search::OptionResult;
+use api_reads::ports::{ReadError, StateView};
 use memchr::memmem::Finder;
 use tally::contest::{Contest, ContestOption};
 use tally::election::Catalog;
+use tally::ids::ContestId;
 use tally::region::RegionCode;
 
 use super::query::{WORDS_MAX, words};
@@ -17,16 +20,20 @@ use api_contract::labels::party_name;
 /// Minimum length of a query's longest word. Shorter words match too many names to be useful.
 const LETTERS_MIN: usize = 3;
 
+/// The short names that the organiser chose, by contest and by the option's position.
+pub(super) type ShortNames = BTreeMap<(ContestId, usize), String>;
+
 /// The names on all ballots.
 #[derive(Default)]
 pub(super) struct Candidates {
     pub(super) version: u64,
+    pub(super) short_names: ShortNames,
     /// Each contest with its search text: one line per option, with a space around each word.
     ballots: Vec<(Arc<Contest>, Box<str>)>,
 }
 
 impl Candidates {
-    pub(super) fn read(catalog: &Catalog) -> Self {
+    pub(super) fn read(catalog: &Catalog, short_names: ShortNames) -> Self {
         let summaries = catalog.elections().map(|election| Arc::new(election.summary().clone()));
         let mut contests: Vec<Arc<Contest>> =
             summaries.chain(catalog.contests_in(RegionCode::NATION).into_iter().cloned()).collect();
@@ -38,15 +45,19 @@ impl Candidates {
             // constituency.
             let constituency = catalog.election_of(&contest.id).is_some();
             let mut names = String::new();
-            for option in &contest.options {
+            for (position, option) in contest.options.iter().enumerate() {
                 if !(constituency && option.is_party()) {
                     push_name(&mut names, option);
+                }
+                if let Some(short_name) = short_names.get(&(contest.id, position)) {
+                    names.extend([" ", &words(short_name).join(" "), " "]);
                 }
                 names.push('\n');
             }
             (contest, names.into_boxed_str())
         });
-        Self { version: catalog.version(), ballots: ballots.collect() }
+        let ballots = ballots.collect();
+        Self { version: catalog.version(), short_names, ballots }
     }
 
     /// Finds options by name. Each query word must be a prefix of a word in the name. Names in which all query words
@@ -74,7 +85,7 @@ impl Candidates {
             if list.len() < limit {
                 // A name that contains the word twice matches twice, so skip the duplicate.
                 let found =
-                    result(contest, before.lines().count()).filter(|found| list.last() != Some(found));
+                    self.result(contest, before.lines().count()).filter(|found| list.last() != Some(found));
                 list.extend(found);
             }
             if exact.len() >= limit {
@@ -83,6 +94,34 @@ impl Candidates {
         }
         exact.into_iter().chain(partial).take(limit).collect()
     }
+
+    fn result(&self, contest: &Contest, position: usize) -> Option<OptionResult> {
+        let choice = ballot(&contest.options).into_iter().find(|choice| choice.position == position)?;
+        let option = choice.option;
+        Some(OptionResult {
+            kind: if option.is_party() { "party" } else { "candidate" }.to_owned(),
+            id: option.id.clone(),
+            number: choice.number(),
+            name: option.name.clone(),
+            short_name: self.short_names.get(&(contest.id, position)).cloned(),
+            party: option.party.clone().filter(|_| !option.is_party()),
+            contest: contest.id.to_string(),
+            contest_name: contest.name.clone(),
+            region: contest.region().to_string(),
+        })
+    }
+}
+
+/// Reads the chosen short names. A derived one needs no entry: its words are in the full name.
+pub(super) fn short_names(view: &dyn StateView) -> Result<ShortNames, ReadError> {
+    let mut names = ShortNames::new();
+    for contest in view.catalog().contests_in(RegionCode::NATION) {
+        for profile in view.profiles(&contest.id)?.iter() {
+            let position = contest.options.iter().position(|option| profile.describes(option));
+            names.extend(position.map(|position| (contest.id, position)).zip(profile.short_name.clone()));
+        }
+    }
+    Ok(names)
 }
 
 fn push_name(names: &mut String, option: &ContestOption) {
@@ -97,19 +136,4 @@ fn push_name(names: &mut String, option: &ContestOption) {
 
 fn has_all(text: &str, parts: &[String]) -> bool {
     parts.iter().all(|part| text.contains(part.as_str()))
-}
-
-fn result(contest: &Contest, position: usize) -> Option<OptionResult> {
-    let choice = ballot(&contest.options).into_iter().find(|choice| choice.position == position)?;
-    let option = choice.option;
-    Some(OptionResult {
-        kind: if option.is_party() { "party" } else { "candidate" }.to_owned(),
-        id: option.id.clone(),
-        number: choice.number(),
-        name: option.name.clone(),
-        party: option.party.clone().filter(|_| !option.is_party()),
-        contest: contest.id.to_string(),
-        contest_name: contest.name.clone(),
-        region: contest.region().to_string(),
-    })
 }

@@ -6,6 +6,7 @@
 const QUERY_LETTERS_MAX: usize = 120;
 /// Words of a query beyond this limit are ignored.
 pub(super) const WORDS_MAX: usize = 8;
+pub(super) const STATION_NUMBERS: std::ops::RangeInclusive<u32> = 1..=999;
 /// Words for a kind of region, such as "desa". They are rarely part of a region's name.
 const KINDS: [&str; 14] = [
     "desa",
@@ -64,8 +65,8 @@ const fn plain(letter: char) -> Option<char> {
 pub(super) struct Query {
     /// The words to match against names, in query order.
     pub(super) words: Vec<String>,
-    /// Number of a station, from 1.
-    pub(super) station: Option<u16>,
+    /// Number of a station. After "TPS", it may be one that no station can have.
+    pub(super) station: Option<u32>,
     /// The region or station code, if the query is one. Digits only.
     pub(super) code: Option<String>,
     /// Whether the last word may be incomplete.
@@ -103,8 +104,8 @@ impl Query {
 }
 
 /// Removes the station number from `words` and returns it. It is the number after "tps", or else a number at the end.
-fn take_station(words: &mut Vec<String>) -> Option<u16> {
-    let number = |word: &str| word.parse().ok().filter(|number| (1..=999).contains(number));
+fn take_station(words: &mut Vec<String>) -> Option<u32> {
+    let number = |word: &str| word.parse().ok();
     if let Some(place) = words.iter().position(|word| word == "tps" || word == "tpsln") {
         words.remove(place);
         let found = words.get(place).and_then(|word| number(word));
@@ -119,7 +120,7 @@ fn take_station(words: &mut Vec<String>) -> Option<u16> {
         return joined(&words.remove(place));
     }
     let last = words.last()?;
-    let found = number(last).filter(|_| words.len() > 1)?;
+    let found = number(last).filter(|number| STATION_NUMBERS.contains(number) && words.len() > 1)?;
     words.pop();
     Some(found)
 }
@@ -147,7 +148,8 @@ mod tests {
         assert_eq!(read("sukamaju 12"), names("sukamaju", Some(12)));
         assert_eq!(read("sukamaju tps12"), names("sukamaju", Some(12)));
         assert_eq!(read("tps"), names("", None));
-        assert_eq!(read("sukamaju tps 0"), names("sukamaju 0", None));
+        assert_eq!(read("sukamaju tps 0"), names("sukamaju", Some(0)));
+        assert_eq!(read("sukamaju 2024"), names("sukamaju 2024", None));
         assert_eq!(read("7"), names("7", None));
         assert_eq!(read("3175 0910 01087"), (String::new(), None, Some("3175091001087".to_owned())));
         assert_eq!(read("31.75"), (String::new(), None, Some("3175".to_owned())));

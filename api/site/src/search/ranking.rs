@@ -35,8 +35,8 @@ const JOINED_MAX: usize = 4;
 /// The score of each query word against one region's own name.
 type WordScores = [u32; WORDS_MAX];
 
-/// The matching regions, best first.
-pub(super) fn regions(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec<RegionCode> {
+/// The matching regions with their scores, best first.
+pub(super) fn regions(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec<(u32, RegionCode)> {
     let scores = Scores::of(gazetteer, query);
     let mut ranked = scores.ranked(gazetteer, query);
     let order = |(points, place): &(u32, &IndexedRegion)| {
@@ -55,7 +55,7 @@ pub(super) fn regions(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec
     };
     let mut turns: Vec<_> = ranked.into_iter().map(time).collect();
     turns.sort_by_key(|(points, times, _)| (*points, *times));
-    turns.into_iter().map(|(.., code)| code).collect()
+    turns.into_iter().map(|(Reverse(points), _, code)| (points, code)).collect()
 }
 
 /// Handles a query that ends in a number, such as "ramunia 2". Returns the regions whose full name equals the last
@@ -69,7 +69,11 @@ pub(super) fn numbered(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Ve
     if named.is_empty() {
         return named;
     }
-    regions(gazetteer, query, limit).into_iter().filter(|region| named.contains(region)).collect()
+    regions(gazetteer, query, limit)
+        .into_iter()
+        .map(|(_, code)| code)
+        .filter(|region| named.contains(region))
+        .collect()
 }
 
 #[derive(Default)]

@@ -24,7 +24,7 @@ fn found_in(country: &Country, text: &str) -> Vec<String> {
         SearchMatch::Region(code) => code.to_string(),
         SearchMatch::Station(code) => code.to_string(),
     };
-    gazetteer.find(&*view, text, 5).unwrap().into_iter().map(code).collect()
+    gazetteer.find(&*view, text, 5).unwrap().matches.into_iter().map(code).collect()
 }
 
 fn first(text: &str) -> Option<String> {

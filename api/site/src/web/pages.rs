@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use api_contract::dto::cluster::Cluster;
 use api_contract::error::{Code, Problem};
-use api_contract::limits::{SEARCH_BYTES_MAX, SEARCH_DEFAULT};
+use api_contract::limits::SEARCH_BYTES_MAX;
 use api_http::address::client_address;
 use api_reads::blocking::BlockingPool;
 use api_reads::ports::{Queries, ReadError, StateView};
@@ -237,7 +237,8 @@ fn parameter(request: &Request, name: &str) -> Option<String> {
 async fn search_page(State(pages): State<Pages>, request: Request) -> Response {
     let mut text = parameter(&request, "q").unwrap_or_default();
     text.truncate(text.floor_char_boundary(SEARCH_BYTES_MAX));
-    match search_results(&pages, text, client_address(request.extensions())).await {
+    let number = search::page_number(parameter(&request, search::PAGE).as_deref());
+    match search_results(&pages, text, number, client_address(request.extensions())).await {
         Ok((page, false)) => answer(&page, &request),
         // The search index is not built yet. The page explains that and keeps the query.
         Ok((page, true)) => retry_later(&page, StatusCode::SERVICE_UNAVAILABLE, RETRY_AFTER_S),
@@ -246,16 +247,21 @@ async fn search_page(State(pages): State<Pages>, request: Request) -> Response {
 }
 
 /// Renders the search results. The returned `bool` is true if the search index is not built yet.
-async fn search_results(pages: &Pages, text: String, address: IpAddr) -> Result<(Page, bool), Problem> {
+async fn search_results(
+    pages: &Pages,
+    text: String,
+    number: usize,
+    address: IpAddr,
+) -> Result<(Page, bool), Problem> {
     let view = pages.queries.local()?;
     let has_query = !text.trim().is_empty();
     let outcome = if has_query {
-        pages.search.find(view, text.clone(), SEARCH_DEFAULT, address).await?
+        pages.search.find(view, text.clone(), search::positions(number), address).await?
     } else {
         Outcome { view, found: None }
     };
     let is_indexing = has_query && outcome.found.is_none();
-    let mut page = search::page(&*outcome.view, text, outcome.found, (pages.conditions)())?;
+    let mut page = search::page(&*outcome.view, text, number, outcome.found, (pages.conditions)())?;
     page.frame = page.frame.by(outcome.view.organiser()?);
     Ok((Page::plain(Kind::Html, html(&page)?), is_indexing))
 }

@@ -4,6 +4,7 @@ mod entry_checks;
 mod outlets;
 mod readers;
 mod script;
+mod searching;
 
 use std::sync::Arc;
 
@@ -25,6 +26,7 @@ use tower::ServiceExt as _;
 
 use super::{Conditions, Subject, Target, lapor, render};
 use crate::publisher::Publisher;
+use crate::search::Search;
 
 fn page(country: &Country, path: &str) -> String {
     page_with(country, path, false).unwrap()
@@ -237,11 +239,15 @@ fn station_without_a_form_shows_not_reported() {
 /// Sends a request and returns the status, `ETag` and body.
 async fn get(country: &Arc<Country>, path: &str, tag: &str) -> (StatusCode, String, String) {
     let (publisher, walks) = (Publisher::new(country.clone()), BlockingPool::new(SlotPool::new(1, 1), 1));
+    let search = Arc::new(Search::default());
+    if path.starts_with("/cari?") {
+        search.read(&**country).unwrap();
+    }
     let routes = super::public_pages(
         country.clone(),
         cluster_status,
         move || publisher.conditions(),
-        Arc::default(),
+        search,
         Arc::default(),
         walks,
     );

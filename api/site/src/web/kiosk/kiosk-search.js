@@ -8,7 +8,10 @@ import { announce, h, icon } from "./kiosk-view.js";
 
 const LETTERS = ["1234567890", "qwertyuiop", "asdfghjkl", "zxcvbnm"];
 const DIGITS = ["123", "456", "789", "0"];
-const TILES_MAX = 8;
+/** The first tiles, the tiles that each "more" adds, and the most that the server lists. */
+const TILES_FIRST = 8;
+const TILES_MORE = 24;
+const TILES_MAX = 1_000;
 const SHORTEST = 2;
 const PAUSE_MS = 250;
 const AGAIN_MS_MAX = 20_000;
@@ -37,33 +40,39 @@ function result({ kind, code, name, path }) {
     h("span", { class: "tile-name" }, name), h("span", { class: "above" }, kind === "region" && `${level(code)}${above && " \u00b7 "}`, above)));
 }
 
-function option({ name, party, contest, contest_name: contestName, region }) {
-  return h("li", {}, h("button", { type: "button", class: "tile", "data-screen": "region", "data-code": region, "data-name": contestName, "data-contest": contest, "data-exact": "true" },
-    h("span", { class: "tile-name" }, name), h("span", { class: "above" }, party && `${party} \u00b7 `, contestName)));
+function option({ name, short_name: shortName, party, contest, contest_name: contestName, region }) {
+  return h("li", {}, h("button", { type: "button", class: "tile", "data-screen": "region", "data-code": region, "data-name": contestName ?? name, "data-contest": contest, "data-exact": "true" },
+    h("span", { class: "tile-name" }, name), h("span", { class: "above" }, [shortName, party, contestName ?? "Daerah pemilihan"].filter(Boolean).join(" \u00b7 "))));
 }
 
-/** Places first; parties and candidates get up to half of the tiles. */
-function tiles({ results: places, options = [] }) {
-  return [...places.slice(0, TILES_MAX - Math.min(options.length, TILES_MAX / 2)).map(result), ...options.map(option)].slice(0, TILES_MAX);
+/** Constituencies first, then places. Parties and candidates get up to half of the first tiles, and the last ones. */
+function tiles({ results: places, options = [], constituencies = [] }) {
+  const all = [...constituencies.map(option), ...places.map(result), ...options.slice(TILES_FIRST / 2).map(option)];
+  const early = options.slice(0, TILES_FIRST / 2).map(option);
+  const before = Math.min(constituencies.length + places.length, TILES_FIRST - early.length);
+  return [...all.slice(0, before), ...early, ...all.slice(before)];
 }
 
-function results({ answer }) {
+function results({ answer, count }) {
   if (!answer) return h("p", { class: "hint-text" }, "Contoh: kayu manis 12");
   if (!answer.body) return h("div", { class: "card trouble" }, answer.lost === "network" ? [h("h2", {}, "Tidak ada jaringan"), h("p", {}, "Pencarian perlu jaringan dan dicoba lagi sendiri. Hasil terakhir tetap dapat dilihat lewat Beranda.")]
     : troubleWords(answer).map((text, place) => h(place === 0 ? "h2" : "p", {}, text)));
   const found = tiles(answer.body);
   if (found.length === 0) return h("p", { class: "hint-text" }, "Tidak ditemukan. Periksa ejaan, atau ketik nama kelurahan atau desa saja.");
-  return h("ul", { class: "tiles" }, found);
+  return [h("p", { class: "banner", hidden: !answer.body.notice }, answer.body.notice), h("ul", { class: "tiles" }, found.slice(0, count)),
+    found.length > count && count < TILES_MAX && h("button", { type: "button", class: "button", "data-act": "more" }, "Tampilkan hasil lain")];
 }
 
-async function find(turn, text, draw, failures = 0) {
+async function find(turn, text, draw, count, failures = 0) {
   const { place, abort } = turn;
-  const answer = await ask(`/search?q=${encodeURIComponent(text)}&limit=${TILES_MAX}`, { signal: place.asking.signal });
-  if (abort.signal.aborted || place.asking.signal.aborted) return;
-  place.answer = answer;
+  const { signal } = place.asking;
+  // One match more shows whether others follow.
+  const answer = await ask(`/search?q=${encodeURIComponent(text)}&limit=${Math.min(count + 1, TILES_MAX)}`, { signal });
+  if (abort.signal.aborted || signal.aborted) return;
+  Object.assign(place, { answer, count });
   draw();
-  if (answer.body) return announce(`${tiles(answer.body).length} hasil`);
-  if (answer.lost) place.timer = setTimeout(() => find(turn, text, draw, failures + 1), answer.retryAfterMs + Math.min(AGAIN_MS_MAX, waitMs(failures + 1)));
+  if (answer.body) return announce(answer.body.notice ?? `${Math.min(tiles(answer.body).length, count)} hasil`);
+  if (answer.lost) place.timer = setTimeout(() => find(turn, text, draw, count, failures + 1), answer.retryAfterMs + Math.min(AGAIN_MS_MAX, waitMs(failures + 1)));
 }
 
 export const search = {
@@ -84,7 +93,14 @@ export const search = {
       return draw();
     }
     place.asking = new AbortController();
-    place.timer = setTimeout(() => find(turn, text, draw), PAUSE_MS);
+    place.timer = setTimeout(() => find(turn, text, draw, TILES_FIRST), PAUSE_MS);
+  },
+  /** Adds the next matches below those on the screen. */
+  more(turn, draw) {
+    const { place } = turn;
+    search.leave(turn);
+    place.asking = new AbortController();
+    find(turn, place.text.trim(), draw, place.count + TILES_MORE);
   },
   /** Cancels the search on leaving. */
   leave({ place }) {

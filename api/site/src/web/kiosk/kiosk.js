@@ -132,6 +132,7 @@ function showSize() {
 const ACTIONS = {
   back, home: reset,
   again: () => look(),
+  more: () => search.more(turn, draw),
   contest({ id }) {
     Object.assign(here(), { contest: id, exact: false });
     open();
