@@ -57,6 +57,9 @@
 
   const register = table && makeSortable();
 
+  // Older browsers do not unfold the target of a link.
+  document.querySelector(":target")?.closest("details")?.setAttribute("open", "");
+
   const base = Number(document.body.dataset.pollMs);
   if (!base) return;
   // Older responses to ignore in a row. One node may lag; all of them lag only after a restore.

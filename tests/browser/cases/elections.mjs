@@ -135,6 +135,9 @@ async function ballotThenPlace(stage) {
     await page.waitForURL(`**/${DPR}/32`);
     await look(page, `dapil-${width}`);
     stage.measured({ readerBytes: door.bytes });
+    await page.getByRole("link", { name: "Perkiraan kursi" }).click();
+    await page.locator(`#dapil-${DPR}`).waitFor();
+    await until("the constituency's seats on the screen", async () => (await page.locator(`#dapil-${DPR}`).boundingBox()).y < page.viewportSize().height);
     await reader.open(`/tps/${stage.stations[0]}/${DPR}`);
     equal(await ballots.locator("small").count(), 5, "states at a station");
     await look(page, `tps-${width}`);

@@ -113,6 +113,10 @@ async fn seats_are_estimated_only_while_enabled() {
     // In one constituency, 120 and 80 votes win 4 and 3 seats. In the other, 110 and 75 votes win 5 and 4 seats.
     assert_eq!(seats().await, [9, 7, 0]);
     cluster.shows(0, "/pdpr/0", "/kursi/pdpr/0").await;
+    for path in ["/pdpr-3201/32", "/pdpr/3273"] {
+        cluster.shows(0, path, "href=\"/kursi/pdpr/0#dapil-pdpr-3201\"").await;
+    }
+    cluster.shows(0, "/pdpr/32", "href=\"/kursi/pdpr/0\"").await;
     cluster.shows(0, "/kursi/pdpr/0", "10,71<small>75 : 7").await;
     import(&["--threshold", "3,75"]).await.expect_code(0);
     assert_eq!(seats().await, [9, 6, 1]);

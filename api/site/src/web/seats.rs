@@ -110,15 +110,17 @@ fn undecided(part: &SeatAllocation) -> u64 {
     u64::from(part.seats).saturating_sub(units::to_u64(part.winners.len()))
 }
 
-/// The URL of a region's seat estimate, if estimates are enabled.
+/// The URL of a region's seat estimate, if estimates are enabled. It points to the region's constituency, if it has one.
 pub(super) fn address(
     view: &dyn StateView,
     contest: &Contest,
     region: RegionCode,
 ) -> Result<Option<String>, ReadError> {
     let Some(election) = elections::related(view, &contest.id) else { return Ok(None) };
+    let own = election.constituency(&elections::narrowed(view, contest, region).id);
+    let fragment = own.map(|own| format!("#dapil-{}", own.contest.id)).unwrap_or_default();
     let region = api_reads::seats::estimated_region(view, election, region)?;
-    Ok(region.map(|region| format!("/kursi/{}/{region}", election.summary().id)))
+    Ok(region.map(|region| format!("/kursi/{}/{region}{fragment}", election.summary().id)))
 }
 
 pub(super) fn render(
