@@ -149,6 +149,18 @@ async fn kiosk_mode_works_in_a_browser() {
     Nation::with(None).await.play("site-kiosk").await;
 }
 
+#[tokio::test]
+#[ignore = "needs a browser"]
+async fn screens_hold_any_ballot_and_follow_master_data() {
+    let cluster = Cluster::single_with_register().await;
+    let node = &cluster.nodes()[0];
+    let settings = json!({
+        "officers": [node.officer], "public": [node.public], "authority": cluster.authority_path(),
+        "officer": {"username": ADMIN, "password": PASSWORD},
+    });
+    browser::play(cluster, "site-ballots", &settings).await;
+}
+
 /// Whether a screenshot shows a rendered page: a coloured header with content below it.
 fn drawn(path: &Path) -> bool {
     let picture = pictures::shown(&std::fs::read(path).expect("a picture"));

@@ -8,6 +8,9 @@ use super::number::Share;
 /// Maximum number of options that get their own table column. More columns would not fit on a screen.
 pub(super) const COLUMNS_MAX: usize = 6;
 
+/// Replaces the bars of an election without parties, in a region with several constituencies.
+pub(super) const NO_COMMON_BALLOT: &str = "Calon berbeda di tiap daerah pemilihan.";
+
 pub(super) struct OptionLine {
     pub(super) number: String,
     pub(super) name: String,
@@ -43,6 +46,11 @@ pub(super) fn most_voted<T>(entries: Vec<T>, count_max: usize, votes: impl Fn(&T
     ranked.truncate(count_max);
     ranked.sort_by_key(|(position, _)| *position);
     ranked.into_iter().map(|(_, entry)| entry).collect()
+}
+
+/// The note for a list that shows at most `shown_max` of `count` contestants. `None` if it shows all.
+pub(super) fn omission(count: usize, shown_max: usize) -> Option<String> {
+    (count > shown_max).then(|| format!("{} peserta lain tidak ditampilkan", count - shown_max))
 }
 
 /// Formats each contestant for display. `scale` is the percentage that a whole bar stands for.

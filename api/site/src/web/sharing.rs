@@ -1,14 +1,14 @@
 //! A region's result for use elsewhere: a page for an iframe on another site, and one for television.
 
+use api_reads::notices::NoticeKind;
 use askama::Template;
 
 use super::frame::Frame;
-use super::number::omitted;
 use super::options;
 use super::summary::Summary;
 
-/// Maximum number of ballot options that the page for television shows.
-const SCREEN_OPTIONS_MAX: usize = 8;
+/// Maximum number of contestants that the page for television shows: the 24 parties of Aceh. More would be illegible.
+const SCREEN_OPTIONS_MAX: usize = 24;
 
 /// The page for an iframe. Its notices come first, because the other site may cut off its end.
 #[derive(Template)]
@@ -30,13 +30,13 @@ impl EmbedPage {
 pub(super) struct ScreenPage {
     frame: Frame,
     region: Summary,
-    /// Number of options that did not fit on the screen.
-    others: usize,
+    /// Says how many contestants did not fit on the screen.
+    others: Option<String>,
 }
 
 impl ScreenPage {
     pub(super) fn of(mut region: Summary) -> Self {
-        let others = omitted(&region.options, SCREEN_OPTIONS_MAX);
+        let others = options::omission(region.options.len(), SCREEN_OPTIONS_MAX);
         region.options = options::most_voted(region.options, SCREEN_OPTIONS_MAX, |option| option.count);
         Self { frame: Frame { preview: None, ..region.frame.clone() }, region, others }
     }

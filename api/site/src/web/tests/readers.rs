@@ -106,6 +106,10 @@ fn election_of_several_mayors_begins_at_their_province() {
 
     define("1201");
     assert_eq!(page(&country, "/"), page(&country, "/pkwkk/0"));
+    assert!(!page(&country, "/").contains("/layar/") && district.contains("/layar/"));
+    for path in ["/layar/pkwkk/0", "/sisip/pkwkk/0"] {
+        assert!(page(&country, path).contains("Calon berbeda di tiap daerah pemilihan."), "{path}");
+    }
 }
 
 #[test]

@@ -1,0 +1,83 @@
+// Ballots of any length on television, and pages that are open while the master data changes.
+
+import { randomUUID } from "node:crypto";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { PICTURES } from "../accessible.mjs";
+import { numbers } from "../phone.mjs";
+import { equal, until } from "../stage.mjs";
+
+const VILLAGE = "3101011001";
+const LONG_NAME = "MUHAMMAD ABDURRAHMAN WAHYUDI-SRI MULYANI";
+
+async function send(stage, method, path, body, more = {}) {
+  const headers = { "idempotency-key": randomUUID(), ...more };
+  const answer = await stage.call(0, method, `/api/v1/${path}`, { token: await stage.token(0, stage.officer), headers, body });
+  equal(answer.status < 300, true, `${path}: ${JSON.stringify(answer.body)}`);
+}
+
+const amend = (stage, amendment) => send(stage, "POST", "master/amendments", { reason: "SK 1", amendments: [amendment] });
+
+function contest(id, count) {
+  const option = (_, place) => ({ id: String(place + 1), name: place % 3 === 1 ? `${place + 1}${LONG_NAME}` : `Ani${place + 1} - Budi`, order: place + 1, color: null, party: null });
+  return { id, name: "Presiden dan Wakil Presiden", kind: "ppwp", region: "0", regions: ["0"], partial_forms: true, photo_required: false, options: Array.from({ length: count }, option) };
+}
+
+/** Defines a contest, reports one form, and waits until `path` shows it. */
+async function counted(stage, id, count, path) {
+  const defined = contest(id, count);
+  await send(stage, "POST", "master/contests", { contests: [defined] });
+  const form = numbers(Object.fromEntries(defined.options.map(({ id, order }) => [id, order === 2 ? 20 : 1 + (order % 7)])));
+  await send(stage, "PUT", `tallies/${id}/${VILLAGE}001`, { form, confirm: [], reason: null, attachments: [], observed_at: null }, { "if-none-match": "*" });
+  await until(`the form on ${path}`, async () => (await (await fetch(stage.public[0] + path)).text()).includes("Data per"));
+}
+
+/** Saves the television page and the sharing picture, if screenshots are wanted. */
+async function keep({ page, base }, id) {
+  if (!PICTURES) return;
+  await page.screenshot({ path: join(PICTURES, `situs-layar-${id}.png`) });
+  await writeFile(join(PICTURES, `situs-gambar-${id}.png`), (await fetch(`${base}/gambar/${id}/0.png`)).body);
+}
+
+/** Gives the page a nation's totals and, on a short ballot, portraits. */
+function enlarge() {
+  for (const votes of document.querySelectorAll(".got small")) votes.textContent = "164.227.475 suara";
+  for (const number of document.querySelectorAll(".standings:not(.many) .number")) {
+    number.after(Object.assign(new Image(), { src: document.querySelector("link[rel=icon]").href, alt: "" }));
+  }
+}
+
+/** The parts of the television page that overlap another, or leave the screen. */
+function collisions() {
+  const parts = [...document.querySelectorAll(".head > *, .lead, #garis, .foot, .standings :is(.number, img, .who, .bar, .got > *)")];
+  const box = (part) => part.getBoundingClientRect();
+  const screen = box(document.querySelector(".screen"));
+  const overlap = (one, other) => Math.min(one.right, other.right) - Math.max(one.left, other.left) > 1 && Math.min(one.bottom, other.bottom) - Math.max(one.top, other.top) > 1;
+  const collides = (part) => parts.some((other) => other.parentNode !== part.parentNode && overlap(box(part), box(other)));
+  const isOutside = (part) => box(part).bottom > screen.bottom || box(part).right > screen.right || part.scrollWidth > box(part).width + 1;
+  return parts.filter((part) => collides(part) || isOutside(part)).map((part) => part.outerHTML.slice(0, 80));
+}
+
+async function televisionHoldsAnyBallot(stage) {
+  await amend(stage, { action: "begin_rehearsal" });
+  const reader = await stage.reader({ width: 1280, height: 720 });
+  const { page } = reader;
+  for (const count of [2, 4, 5, 8, 18, 24, 30]) {
+    const id = `uji-${count}`;
+    await counted(stage, id, count, `/layar/${id}/0`);
+    if (count === 4) {
+      await amend(stage, { action: "disqualify_option", contest: id, option: "2" });
+      await until("the disqualification", async () => (await (await fetch(`${reader.base}/layar/${id}/0`)).text()).includes("Dibatalkan"));
+    }
+    await reader.open(`/layar/${id}/0`);
+    await page.evaluate(enlarge);
+    await keep(reader, id);
+    equal(await page.evaluate(collisions), [], `collisions among ${count} contestants`);
+    equal(await page.locator("#suara li").count(), Math.min(count, 24), "rows");
+    equal((await page.locator("#per").textContent()).includes("6 peserta lain"), count === 30, "the note on omitted contestants");
+    equal(await page.locator(".head").getByText("LATIHAN").isVisible(), true, "the rehearsal's badge");
+  }
+  await reader.close();
+}
+
+export const cases = { televisionHoldsAnyBallot };
