@@ -43,12 +43,16 @@ impl Pen {
         Self { is_flush_right: true, ..self }
     }
 
+    /// The width of a text, in whole pixels.
+    pub(super) fn width(self, text: &str) -> u32 {
+        let Ok(font) = FontRef::try_from_slice(self.font) else { return 0 };
+        let font = font.as_scaled(f32::from(self.size));
+        text.chars().map(|letter| font.h_advance(font.glyph_id(letter))).sum::<f32>().ceil() as u32
+    }
+
     /// Breaks a text at spaces into lines that are at most `width` pixels wide.
     pub(super) fn wrap(self, text: &str, width: u32) -> Vec<String> {
-        let Ok(font) = FontRef::try_from_slice(self.font) else { return Vec::new() };
-        let font = font.as_scaled(f32::from(self.size));
-        let advance = |letter: char| font.h_advance(font.glyph_id(letter));
-        crate::wrap::wrap(text, |line| line.chars().map(advance).sum::<f32>() <= width as f32)
+        crate::wrap::wrap(text, |line| self.width(line) <= width)
     }
 }
 

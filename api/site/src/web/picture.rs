@@ -1,6 +1,7 @@
 //! A region's result as a PNG, for link previews.
 //!
-//! The footer gets as many lines as the progress and the notices need. The bars share the space that is left.
+//! The footer gets as many lines as the progress and the notices need. The bars share the space that is left, in
+//! up to three columns. If they do not all fit, the picture says how many it leaves out.
 
 use api_reads::notices::NoticeKind;
 use api_reads::ports::ReadError;
@@ -8,8 +9,8 @@ use bytes::Bytes;
 use image::Rgb;
 
 use super::canvas::{Canvas, DEMO, INK, PAPER, Pen, QUIET, TRACK, rgb};
-use super::options::OptionLine;
-use super::preview::{PREVIEW_OPTIONS_MAX, previewed};
+use super::options::{NO_COMMON_BALLOT, OptionLine, omission};
+use super::preview::previewed;
 use super::summary::Summary;
 
 /// The picture has the 1.91:1 aspect ratio of link previews. Apps display previews at a small size, so a low resolution
@@ -19,29 +20,79 @@ const HEIGHT: u32 = 378;
 const MARGIN: u32 = 28;
 const RIGHT: u32 = WIDTH - MARGIN;
 const BAR_WIDTH: u32 = RIGHT - MARGIN;
-/// The x coordinate that separates the options' names from their vote shares.
-const SHARE_LEFT: u32 = RIGHT - 130;
 const HEADER_HEIGHT: u32 = 84;
 const LOGO_SIDE: u32 = 64;
 const FOOTER_LINE: u32 = 24;
 const FOOTER_PADDING: u32 = 14;
-/// The least and the greatest height of one option with its bar.
-const OPTION_HEIGHT_MIN: u32 = 51;
-const OPTION_HEIGHT_MAX: u32 = 70;
+/// The heights of one option with its bar: the least legible one, the least before another column is added, and the
+/// greatest.
+const ROW_HEIGHT_MIN: u32 = 24;
+const ROW_HEIGHT_EASY: u32 = 32;
+const ROW_HEIGHT_MAX: u32 = 70;
+/// A fourth column would leave no space for names.
+const COLUMNS_MAX: u32 = 3;
+const COLUMN_GAP: u32 = 18;
+/// The space above the first row and below the last one.
+const ROWS_PADDING: u32 = 4;
 
 const BRAND: Rgb<u8> = Rgb([0x12, 0x46, 0x4f]);
 const NOTICE: Rgb<u8> = Rgb([0xfd, 0xf3, 0xd8]);
 
+/// The rectangle of one option.
+#[derive(Clone, Copy)]
+struct Cell {
+    left: u32,
+    top: u32,
+    width: u32,
+    height: u32,
+}
+
 /// Draws one option's name, share and bar. `scale` is the percentage that a whole bar stands for.
-fn draw_option(canvas: &mut Canvas, top: u32, option: &OptionLine, scale: u32) {
+fn draw_option(
+    canvas: &mut Canvas,
+    Cell { left, top, width, height }: Cell,
+    option: &OptionLine,
+    scale: u32,
+) {
+    let bar_height = (height.saturating_sub(14) / 3).clamp(4, 14);
+    let size = height.saturating_sub(bar_height + 2).min(16 + width / 45);
+    let top = top + height.saturating_sub(size + bar_height) / 2;
+    let pen = |size: u32| Pen::bold(u8::try_from(size).unwrap_or(u8::MAX), INK);
+    let (baseline, right) = (top + size * 3 / 4, left + width);
+    let share_pen = pen(if width == BAR_WIDTH { size * 6 / 5 } else { size });
+    let share_left = right - share_pen.width(&option.percent);
     let mark = if option.count == 0 && option.disqualified.is_some() { "(dibatalkan) " } else { "" };
     let name = format!("{}. {mark}{}", option.number, option.short_name);
-    canvas.write((MARGIN, top + 24, SHARE_LEFT), Pen::bold(30, INK), &name);
-    canvas.write((SHARE_LEFT, top + 24, RIGHT), Pen::bold(36, INK).flush_right(), &option.percent);
+    canvas.write((left, baseline, share_left - size / 4), pen(size), &name);
+    canvas.write((share_left, baseline, right), share_pen.flush_right(), &option.percent);
     let filled = option.share.map_or(0, |share| share.on_scale(scale).basis_points());
-    let length = u32::try_from(filled * i64::from(BAR_WIDTH) / 10_000).unwrap_or(0).min(BAR_WIDTH);
-    canvas.fill((MARGIN, top + 32), (BAR_WIDTH, 14), TRACK);
-    canvas.fill((MARGIN, top + 32), (length, 14), rgb(&option.color));
+    let length = u32::try_from(filled * i64::from(width) / 10_000).unwrap_or(0).min(width);
+    canvas.fill((left, top + size), (width, bar_height), TRACK);
+    canvas.fill((left, top + size), (length, bar_height), rgb(&option.color));
+}
+
+/// Draws the options between the header and the y coordinate `bottom`, column by column.
+fn draw_options(canvas: &mut Canvas, summary: &Summary, bottom: u32) {
+    let top = HEADER_HEIGHT + ROWS_PADDING;
+    let mut space = bottom.saturating_sub(top + ROWS_PADDING);
+    let capacity = |space: u32| (space / ROW_HEIGHT_MIN * COLUMNS_MAX) as usize;
+    let all = summary.options.len();
+    if all == 0 || all > capacity(space) {
+        space = space.saturating_sub(ROW_HEIGHT_MIN);
+        let note = omission(all, capacity(space)).unwrap_or_else(|| NO_COMMON_BALLOT.to_owned());
+        let baseline = top + if all == 0 { space / 2 } else { space } + ROW_HEIGHT_MIN * 3 / 4;
+        canvas.write((MARGIN, baseline, RIGHT), Pen::regular(24, QUIET), &note);
+    }
+    let options = previewed(&summary.options, capacity(space));
+    let count = u32::try_from(options.len()).unwrap_or(u32::MAX).max(1);
+    let is_easy = |columns: &u32| count.div_ceil(*columns) * ROW_HEIGHT_EASY <= space;
+    let columns = (1..COLUMNS_MAX).find(is_easy).unwrap_or(COLUMNS_MAX);
+    let rows = count.div_ceil(columns);
+    let (step, height) = ((BAR_WIDTH + COLUMN_GAP) / columns, (space / rows).min(ROW_HEIGHT_MAX));
+    for (position, option) in (0..).zip(options) {
+        let (left, top) = (MARGIN + position / rows * step, top + position % rows * height);
+        draw_option(canvas, Cell { left, top, width: step - COLUMN_GAP, height }, option, summary.axis.scale);
+    }
 }
 
 /// Draws the progress and the notices, and returns the y coordinate of the footer's top.
@@ -88,12 +139,8 @@ pub(super) fn draw(summary: &Summary) -> Canvas {
     }
     canvas.write((left, 30, right), Pen::regular(25, PAPER), &summary.contest_name);
     canvas.write((left, 66, right), Pen::bold(42, PAPER), &summary.name);
-    let space = draw_footer(&mut canvas, summary).saturating_sub(HEADER_HEIGHT);
-    let options = previewed(&summary.options, PREVIEW_OPTIONS_MAX.min((space / OPTION_HEIGHT_MIN) as usize));
-    let step = (space / u32::try_from(options.len()).unwrap_or(1).max(1)).min(OPTION_HEIGHT_MAX);
-    for (number, option) in (0..).zip(options) {
-        draw_option(&mut canvas, HEADER_HEIGHT + number * step + step / 2 - 22, option, summary.axis.scale);
-    }
+    let bottom = draw_footer(&mut canvas, summary);
+    draw_options(&mut canvas, summary, bottom);
     canvas
 }
 

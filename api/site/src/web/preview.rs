@@ -6,7 +6,7 @@ use api_reads::standing::Standing;
 use super::frame::Preview;
 use super::options::{self, OptionLine};
 
-pub(super) const PREVIEW_OPTIONS_MAX: usize = 4;
+const PREVIEW_OPTIONS_MAX: usize = 4;
 const PREVIEW_NAME_CHARS_MAX: usize = 36;
 
 /// The `count_max` options with the most votes, in the order of the ballot.
@@ -30,7 +30,10 @@ pub(super) fn of(standing: &Standing, options: &[OptionLine], site_url: &str) ->
         let name = shortened(&option.short_name, PREVIEW_NAME_CHARS_MAX);
         format!(" {}. {name}: {}.", option.number, option.percent)
     });
-    let description = format!("{}.{}", standing.progress().sentence(), shares.collect::<String>());
+    let shares: String = shares.collect();
+    let others = options::omission(options.len(), PREVIEW_OPTIONS_MAX).filter(|_| !shares.is_empty());
+    let others = others.map(|note| format!(" {note}.")).unwrap_or_default();
+    let description = format!("{}.{shares}{others}", standing.progress().sentence());
     // Messaging apps cache pictures by URL. An amendment changes the picture, so it must also change the URL.
     let marked = options.iter().filter(|option| option.disqualified.is_some());
     let mut marks: Vec<String> =

@@ -2,6 +2,7 @@
 
 mod entry_checks;
 mod outlets;
+mod pictures;
 mod readers;
 mod script;
 mod searching;
