@@ -2,12 +2,20 @@
 "use strict";
 (() => {
   const news = document.getElementById("kabar");
-  const table = document.querySelector("table[data-sortable]");
+  let table = null;
   // The sort column and direction; null means the order of region codes.
   let order = null;
 
-  // A static copy of the site has `data-href` for a page that it lacks.
-  const keyOf = (row) => row.querySelector("[href]")?.getAttribute("href") ?? row.querySelector("a")?.dataset.href;
+  /** The table's rows in the order of region codes. */
+  const register = () => [...table.tBodies[0].rows].sort((one, other) => one.dataset.place - other.dataset.place);
+
+  /** The markup around the live parts, and the number of rows. Readers unfold lists, and other scripts fill a status. */
+  function outlineOf(page) {
+    const main = page.querySelector("main").cloneNode(true);
+    for (const part of main.querySelectorAll("[data-live], [role=status]")) part.replaceWith(part.id);
+    for (const part of main.querySelectorAll("[data-live-rows]")) part.replaceWith(part.rows.length);
+    return main.innerHTML.replace(/ open=""/g, "");
+  }
 
   function valueOf(row, column) {
     const text = row.cells[column]?.firstChild?.textContent.trim() ?? "";
@@ -32,7 +40,9 @@
   }
 
   function makeSortable() {
-    const register = () => [...table.tBodies[0].rows].sort((one, other) => one.dataset.place - other.dataset.place);
+    table = document.querySelector("table[data-sortable]");
+    order = null;
+    if (!table) return;
     [...table.tBodies[0].rows].forEach((row, place) => { row.dataset.place = place; });
     [...table.tHead.rows[0].cells].forEach((head, column) => {
       const button = document.createElement("button");
@@ -52,10 +62,10 @@
         news.textContent = order ? `Diurutkan menurut ${button.textContent.trim()}` : "Urutan kode wilayah";
       });
     });
-    return register;
   }
 
-  const register = table && makeSortable();
+  let outline = outlineOf(document);
+  makeSortable();
 
   // Older browsers do not unfold the target of a link.
   document.querySelector(":target")?.closest("details")?.setAttribute("open", "");
@@ -91,24 +101,28 @@
     return true;
   }
 
-  function renewRows(fresh) {
-    const rows = document.querySelector("[data-live-rows]");
-    const next = rows && fresh.getElementById(rows.id);
-    if (!next) return false;
-    const known = new Map([...rows.rows].map((row) => [keyOf(row), row]));
-    const same = next.rows.length === known.size && [...next.rows].every((row) => known.has(keyOf(row)));
-    // The list of regions has changed, which needs a reload of the page.
-    if (!same) return false;
-    const changed = [...next.rows].map((row) => put(known.get(keyOf(row)), row)).some(Boolean);
-    if (changed && order && register) arrange(register());
-    return changed;
+  function renewParts(fresh) {
+    const parts = [...document.querySelectorAll("[data-live]")].map((now) => put(now, fresh.getElementById(now.id)));
+    const rows = table ? register().map((now, place) => put(now, fresh.querySelector("[data-live-rows]").rows[place])) : [];
+    if (order) arrange(register());
+    return [...parts, ...rows].some(Boolean);
+  }
+
+  /** Replaces the whole content, as a change of master data needs. It keeps the verdict on a receipt. */
+  function renewAll(fresh) {
+    const kept = document.querySelectorAll("main [role=status][id]");
+    put(document.querySelector("main"), fresh.querySelector("main"));
+    for (const part of kept) document.getElementById(part.id)?.replaceWith(part);
+    document.title = fresh.title;
+    makeSortable();
+    return true;
   }
 
   function renew(fresh) {
     if (isOlder(fresh)) return 1;
-    const parts = [...document.querySelectorAll("[data-live]")];
-    const changed = parts.map((now) => put(now, fresh.getElementById(now.id))).some(Boolean);
-    if (renewRows(fresh) || changed) news.textContent = "Data diperbarui";
+    const before = outline;
+    outline = outlineOf(fresh);
+    if (outline === before ? renewParts(fresh) : renewAll(fresh)) news.textContent = "Data diperbarui";
     const poll = Number(fresh.body.dataset.pollMs);
     return poll > 0 ? poll / base : 1;
   }

@@ -80,4 +80,64 @@ async function televisionHoldsAnyBallot(stage) {
   await reader.close();
 }
 
-export const cases = { televisionHoldsAnyBallot };
+/** Advances the page's clock until `look` succeeds. */
+function passes(page, what, look) {
+  return until(what, async () => {
+    await page.clock.fastForward(25_000);
+    return look();
+  });
+}
+
+async function opened(stage, path, more = {}) {
+  const reader = await stage.reader(more);
+  await reader.page.clock.install();
+  await reader.open(path);
+  return reader;
+}
+
+/** The text of an open page equals that of a page that is opened later. */
+async function catchesUp(stage, reader, path, words) {
+  await until(`${words} on ${path}`, async () => (await (await fetch(reader.base + path)).text()).includes(words));
+  const later = await stage.reader({});
+  const text = ({ page }) => page.locator("main").textContent();
+  await passes(reader.page, `the open ${path}`, async () => {
+    await later.open(path);
+    return (await text(reader)) === (await text(later));
+  });
+  await later.close();
+}
+
+async function openPagesFollowMasterData(stage) {
+  const paths = [`/ubah/${VILLAGE}`, "/layar/ubah/0", `/tps/${VILLAGE}001/ubah`];
+  await counted(stage, "ubah", 4, paths[0]);
+  const readers = [];
+  for (const path of paths) readers.push(await opened(stage, path));
+  const { page } = readers[0];
+  await page.locator("thead button").nth(1).click();
+  await amend(stage, { action: "move_station", station: `${VILLAGE}002`, to: "3101011002900" });
+  await passes(page, "a table without the station", async () => (await page.locator(`#baris a[href*="${VILLAGE}002"]`).count()) === 0);
+  await amend(stage, { action: "correct_contest", definition: contest("ubah", 5) });
+  for (const [place, path] of paths.entries()) await catchesUp(stage, readers[place], path, "5MUHAMMAD");
+  await passes(page, "five pairs", async () => (await page.locator("thead .number").count()) === 5);
+  equal(await page.locator("#baris tr").first().locator("th, td").count(), await page.locator("thead:has(.sort) th").count(), "cells under the headings");
+  await page.locator("thead button").nth(5).click();
+  equal(await page.locator("thead th").nth(5).getAttribute("aria-sort"), "descending", "the order by the new pair");
+  for (const reader of readers) await reader.close();
+}
+
+async function kioskFollowsMasterData(stage) {
+  await counted(stage, "layani", 4, "/layar/layani/0");
+  const reader = await opened(stage, "/kios?contest=layani");
+  const { page } = reader;
+  await page.locator(".options li").nth(3).waitFor();
+  await amend(stage, { action: "correct_contest", definition: { ...contest("layani", 5), name: "Nama baru" } });
+  const began = await page.evaluate(() => Date.now());
+  await until("the change on the server", async () => (await (await fetch(`${reader.base}/api/v1/results/layani/0`)).json()).contestants.length === 5);
+  await page.clock.setSystemTime(began + 61_000);
+  await page.evaluate(() => dispatchEvent(new Event("online")));
+  await page.locator("#ringkas").getByText("Nama baru").waitFor();
+  equal((await page.locator(".options .edge").evaluateAll((bars) => bars.map((bar) => bar.getAttribute("fill")[0]))).join(""), "#####", "bars with their colours");
+  await reader.close();
+}
+
+export const cases = { televisionHoldsAnyBallot, openPagesFollowMasterData, kioskFollowsMasterData };

@@ -9,7 +9,8 @@ const DEADLINE_MS = 8_000;
 const STORE = "kios-hasil";
 const CATALOG = "/catalog/0";
 const KEPT_MAX = 100;
-const BALLOTS_MS = 10 * 60 * 1000;
+/** How long master data is used before it is revalidated. An unchanged response costs a 304. */
+export const MASTER_DATA_MS = 60_000;
 
 /** The node's headers from its last response. */
 export const heard = { node: null, index: null, leaderAgeMs: null, at: null };
@@ -82,7 +83,7 @@ const recent = new Map();
 
 async function askSeldom(path, options) {
   const known = recent.get(path);
-  if (known && Date.now() - known.at < BALLOTS_MS) return known.answer;
+  if (known && Date.now() - known.at < MASTER_DATA_MS) return known.answer;
   const answer = await ask(path, options);
   if (recent.size >= KEPT_MAX) recent.clear();
   if (options.keep && answer.body && (answer.body.ballots ?? answer.body.contests)?.length !== 0 && !answer.lost) recent.set(path, { answer, at: Date.now() });

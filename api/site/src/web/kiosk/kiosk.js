@@ -6,7 +6,7 @@ import { waitMs } from "./backoff.js";
 import { watch } from "./kiosk-idle.js";
 import { home, region, station } from "./kiosk-results.js";
 import { press, search } from "./kiosk-search.js";
-import { ask, heard } from "./kiosk-server.js";
+import { ask, heard, MASTER_DATA_MS } from "./kiosk-server.js";
 import { home as homeCode, homeContest, setPaper, shownRegion } from "./kiosk-settings.js";
 import { print, TEST } from "./kiosk-slip.js";
 import { staff, takeHome } from "./kiosk-staff.js";
@@ -217,7 +217,7 @@ async function keepOffline() {
 async function showOrganiser() {
   const { body } = await ask("/organiser", { keep: true });
   if (body?.name) put(document.getElementById("pengelola"), body.name);
-  if (body?.logo) {
+  if (body?.logo && body.logo !== document.querySelector("#merek img")?.getAttribute("src")) {
     const logo = h("img", { src: body.logo, alt: "" });
     // Without a network, the logo may not load.
     logo.addEventListener("load", () => document.getElementById("merek").firstChild.replaceWith(logo));
@@ -240,6 +240,6 @@ reset();
 tick();
 setInterval(tick, 5_000);
 void showOrganiser();
-setInterval(showOrganiser, UPDATE_MS);
+setInterval(showOrganiser, MASTER_DATA_MS);
 ACTIONS.stay = watch({ atRest, goHome: leave });
 keepOffline().catch(() => undefined);
