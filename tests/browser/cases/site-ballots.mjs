@@ -140,4 +140,11 @@ async function kioskFollowsMasterData(stage) {
   await reader.close();
 }
 
-export const cases = { televisionHoldsAnyBallot, openPagesFollowMasterData, kioskFollowsMasterData };
+async function kioskHasTheOrganisersTitle(stage) {
+  await send(stage, "POST", "master/organiser", { name: "KPU <Kota>" });
+  const reader = await opened(stage, "/kios");
+  await passes(reader.page, "the title", async () => (await reader.page.title()) === "Beranda - Kios KPU <Kota>");
+  await reader.close();
+}
+
+export const cases = { televisionHoldsAnyBallot, openPagesFollowMasterData, kioskFollowsMasterData, kioskHasTheOrganisersTitle };

@@ -24,6 +24,15 @@ async function landscapeFits(stage) {
     await reader.open("/kios");
     await reader.page.locator(".options li").first().waitFor();
     await fits(reader.page, `the kiosk on a screen of ${width} by ${height}`);
+    await reader.page.getByRole("button", { name: /^Cari TPS/ }).click();
+    for (const size of ["usual", "large"]) {
+      const outside = await reader.page.locator(".key").evaluateAll((keys) => keys.filter((key) => {
+        const [own, all] = [key, key.closest(".keys")].map((one) => one.getBoundingClientRect());
+        return own.left < all.left - 1 || own.right > Math.min(all.right + 1, innerWidth);
+      }).map((key) => key.textContent));
+      equal(outside, [], `${size} keys beyond the keyboard at ${width} pixels`);
+      await reader.page.getByRole("button", { name: "Tulisan besar" }).click();
+    }
     await reader.close();
   }
 }

@@ -14,7 +14,7 @@ const FULL_NAMES_MAX = 6;
 
 /** The test print, for checking the paper width. */
 export const TEST = {
-  kind: "test", name: "Uji cetak", path: [], contestName: "Kios Rakit", address: "/kios", state: null, sums: [["Jumlah contoh", "2.469.134"]], version: "",
+  kind: "test", name: "Uji cetak", path: [], contestName: "Kios", address: "/kios", state: null, sums: [["Jumlah contoh", "2.469.134"]], version: "",
   rows: ["1", "2"].map((number) => ({ number, name: "Baris contoh dengan nama yang panjang", votes: "1.234.567", share: { text: "50,00%" } })),
 };
 

@@ -32,6 +32,10 @@ function here() {
   return way.at(-1);
 }
 
+function showTitle() {
+  document.title = `${turn.screen.title(turn.place, turn.found?.sheet)} - Kios ${document.getElementById("pengelola").textContent}`;
+}
+
 /** Draws the current screen. The first drawing also sets the focus. */
 function draw(first = false) {
   const { place, screen, found } = turn;
@@ -43,7 +47,7 @@ function draw(first = false) {
     scrollTo(0, 0);
     (main.querySelector("[data-first]") ?? main.querySelector("h1")).focus({ preventScroll: true });
   } else changed = renew(main, fresh);
-  document.title = `${screen.title(place, found?.sheet)} - Kios Rakit`;
+  showTitle();
   const atHome = way.length === 1;
   for (const one of document.querySelectorAll("[data-away]")) one.hidden = atHome;
   document.getElementById("cetak").hidden = atHome || !found?.sheet;
@@ -216,7 +220,8 @@ async function keepOffline() {
 /** Shows the organiser's name and logo. Without a response, the header stays as it is. */
 async function showOrganiser() {
   const { body } = await ask("/organiser", { keep: true });
-  if (body?.name) put(document.getElementById("pengelola"), body.name);
+  if (body) put(document.getElementById("pengelola"), body.name || "Rakit");
+  showTitle();
   if (body?.logo && body.logo !== document.querySelector("#merek img")?.getAttribute("src")) {
     const logo = h("img", { src: body.logo, alt: "" });
     // Without a network, the logo may not load.
