@@ -152,4 +152,18 @@ async function firstView(stage) {
   }
 }
 
-export const cases = { firstView, numbersRefresh, tableSorts, byKeyboard };
+/** The trend follows new forms, and on a phone each chart's time labels stay inside its card. */
+async function trendRefreshes(stage) {
+  const reader = await stage.reader({ width: 360, height: 740 });
+  const { page } = reader;
+  await page.clock.install();
+  await reader.open(`/tren/${PPWP}/0`);
+  const before = await page.locator("#ringkas").textContent();
+  await reported(stage, stage.places.waiting[2].replace(/1$/, "2"), { 100025: 20, 100026: 200, 100027: 20 });
+  await passes(page, "the new lead", async () => (await page.locator("#ringkas").textContent()) !== before);
+  const gaps = await page.locator(".chart").evaluateAll((charts) => charts.map((chart) => chart.parentNode.getBoundingClientRect().bottom - chart.getBoundingClientRect().bottom));
+  equal(gaps.map((gap) => gap > 30), [true, true, true], "space for the labels below each chart");
+  await reader.close();
+}
+
+export const cases = { firstView, numbersRefresh, tableSorts, trendRefreshes, byKeyboard };

@@ -24,6 +24,8 @@ const WHOLE: i64 = 10_000;
 const GRID_STEPS: [i64; 7] = [50, 100, 200, 500, 1_000, 2_500, 5_000];
 const GRID_LINES_MAX: i64 = 6;
 const TICKS_MAX: u64 = 4;
+/// The publisher does not cache this page, so readers poll it less often than the others.
+const POLL_MS_MIN: u32 = 60_000;
 
 #[derive(Template)]
 #[template(path = "trend.html")]
@@ -124,11 +126,12 @@ pub(super) fn render(
     let rows = points.iter().rev().step_by(points.len().div_ceil(TABLE_ROWS_MAX).max(1)).map(row).collect();
     let title = format!("Tren: {}", region.frame.title);
     let data_address = Some(format!("/api/v1/trend/{}/{code}", contest.id));
+    let next_poll_ms = conditions.next_poll_ms.max(POLL_MS_MIN);
     let span = (points.first().map_or(LogTime(0), |point| point.at), newest.at);
     let ticks = datetime::ticks(span, Zone::of(code), TICKS_MAX, '.').into_iter();
     Ok(Some(TrendPage {
         ticks: ticks.map(|(at, label)| (length(place_in_time(at, span)), label)).collect(),
-        frame: Frame { title, next_poll_ms: 0, data_address, ..region.frame.clone() },
+        frame: Frame { title, next_poll_ms, data_address, ..region.frame.clone() },
         charts,
         first_time: time(span.0),
         last_time: time(newest.at),
