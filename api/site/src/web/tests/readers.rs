@@ -9,12 +9,13 @@ use http::StatusCode;
 use tally::command::{Command, FormStep, Principal, RegionDefinition};
 use tally::contest::Contest;
 use tally::form::Form;
-use tally::ids::ContestId;
+use tally::ids::{AttachmentId, ContestId};
 use tally::organiser::OrganiserChange;
 use tally::sample::{self, ADMIN};
 use tally::station::Submission;
 
 use super::{counted, get, page, text};
+use crate::web::{Conditions, Target, render};
 
 /// Words of the cluster's inner workings. The API's manual at `/docs` needs them; no other page does.
 const JARGON: [&str; 10] =
@@ -132,6 +133,19 @@ fn station_page_has_bars_and_states_its_correction_in_words() {
     correct(&country, "1101011001001", 2, Form { disabled: None, ..form([81, 72, 40]) });
     let shown = text(&page(&country, "/tps/1101011001001"));
     assert!(shown.contains("hak pilih, jumlah dikosongkan, semula 2."), "{shown}");
+}
+
+#[test]
+fn station_page_claims_a_virus_scan_only_outside_a_demo() {
+    let (country, code) = (Country::new(), station("1101011001001"));
+    let attachments = [AttachmentId([1; 32])].into();
+    let submission = Submission { form: form([81, 72, 90]), attachments, ..Submission::default() };
+    country.accept(ADMIN, FormStep::Report { submission }.on(ppwp(), code));
+    for demo in [false, true] {
+        let conditions = Conditions { demo, ..Conditions::quiet(0) };
+        let page = render(&*country.local().unwrap(), Target::Station(code), conditions).unwrap().unwrap();
+        assert_eq!(str::from_utf8(&page.body).unwrap().contains("virus"), !demo);
+    }
 }
 
 #[tokio::test]
