@@ -1,6 +1,6 @@
 //! Judges from a URL alone whether officers' phones can open it.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 
 use texts::{Language, text};
 
@@ -13,7 +13,25 @@ pub(super) fn host_of(url: &str) -> Option<String> {
 }
 
 fn ip_of(url: &str) -> Option<IpAddr> {
-    host_of(url)?.parse().ok().map(|ip: IpAddr| ip.to_canonical())
+    let host = host_of(url)?;
+    browser_ipv4(&host).map(IpAddr::V4).or_else(|| host.parse().ok()).map(|ip| ip.to_canonical())
+}
+
+/// Parses an IPv4 address as browsers do: a part may be octal or hexadecimal, and the last one fills the remaining
+/// bytes. So `127.1` and `0x7f000001` are 127.0.0.1.
+fn browser_ipv4(host: &str) -> Option<Ipv4Addr> {
+    let number = |part: &str| match part.strip_prefix("0x") {
+        Some("") => Some(0),
+        Some(digits) => u32::from_str_radix(digits, 16).ok(),
+        None => u32::from_str_radix(part, if part.starts_with('0') { 8 } else { 10 }).ok(),
+    };
+    let parts: Vec<u32> = host.split('.').map(number).collect::<Option<_>>()?;
+    let (last, leading) = parts.split_last().filter(|_| parts.len() <= 4)?;
+    let mut octets = last.to_be_bytes();
+    for (octet, part) in octets.iter_mut().zip(leading) {
+        *octet = u8::try_from(*part).ok().filter(|_| *octet == 0)?;
+    }
+    Some(octets.into())
 }
 
 /// Whether no other machine can reach the URL's host. That includes a URL without a host.
@@ -88,13 +106,26 @@ mod tests {
             "https://[::1]:8081",
             "https://[::ffff:127.0.0.1]",
             "https://0.0.0.0:8081",
+            "https://127.1",
+            "https://127.0.1:8081",
+            "https://2130706433",
+            "https://0X7F.1",
+            "https://0177.0.0.01",
+            "https://0",
         ] {
             assert!(fault(url).contains("only this machine"), "{url}");
         }
         for url in ["http://hasil.example", "hasil.example", "", "https://", "\u{e9}"] {
             assert!(fault(url).contains("need an https"), "{url}");
         }
-        for url in ["https://hasil.example", "HTTPS://localhost.example:8081/", "https://192.168.1.5"] {
+        for url in [
+            "https://hasil.example",
+            "HTTPS://localhost.example:8081/",
+            "https://192.168.1.5",
+            "https://127.example",
+            "https://127.0.0.0.1",
+            "https://127.0.0.256",
+        ] {
             assert_eq!(fault(url), "", "{url}");
         }
     }
@@ -102,9 +133,16 @@ mod tests {
     #[test]
     fn cards_for_a_private_address_get_a_warning() {
         let warning = |host| card_warning(&format!("https://{host}:8081"), Language::English);
-        for host in
-            ["10.0.0.5", "172.16.0.5", "192.168.1.5", "100.64.0.5", "[fd00::5]", "server", "kpu.local"]
-        {
+        for host in [
+            "10.0.0.5",
+            "10.5",
+            "172.16.0.5",
+            "192.168.1.5",
+            "100.64.0.5",
+            "[fd00::5]",
+            "server",
+            "kpu.local",
+        ] {
             assert!(warning(host).unwrap().contains("only the local network"), "{host}");
         }
         assert!(warning("localhost").unwrap().contains("only this machine"));
