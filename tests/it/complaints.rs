@@ -50,7 +50,18 @@ async fn answered_complaint_is_stored_once_and_shown_on_every_node() {
     }
     for node in 0..cluster.nodes().len() {
         let page = cluster.shows(node, &format!("/tps/{station}/{CONTEST}"), "dikoreksi dari foto").await;
-        assert!(!page.contains("<b>41</b>"), "{page}");
+        assert!(!page.contains("terbaca 91"), "{page}");
+    }
+    // Each step must replace the page that the nodes have cached.
+    for (step, shown) in [("release", "terbaca 91"), ("withdrawal", "Keterangan pelapor ditarik")] {
+        officer
+            .post(&format!("{path}/{CONTEST}/1/{step}"), &json!({"reason": "uji"}))
+            .await
+            .expect_status(204);
+        for node in 0..cluster.nodes().len() {
+            let page = cluster.shows(node, &format!("/tps/{station}/{CONTEST}"), shown).await;
+            assert!(!page.contains("<b>41</b>"), "{page}");
+        }
     }
     cluster.equal_state().await;
 }

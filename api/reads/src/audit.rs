@@ -51,13 +51,9 @@ fn address_text(address: Address) -> String {
     Ipv6Addr::from(address).to_canonical().to_string()
 }
 
-fn complaint(
-    contest: &ContestId,
-    number: u32,
-    name: &'static str,
-    value: &str,
-) -> Vec<(&'static str, String)> {
-    vec![("contest", contest.to_string()), ("number", number.to_string()), (name, value.to_owned())]
+fn complaint(contest: &ContestId, number: u32, more: &[(&'static str, &str)]) -> Vec<(&'static str, String)> {
+    let more = more.iter().map(|&(name, value)| (name, value.to_owned()));
+    [("contest", contest.to_string()), ("number", number.to_string())].into_iter().chain(more).collect()
 }
 
 type EventDescription = (&'static str, Option<String>, Vec<(&'static str, String)>);
@@ -140,12 +136,19 @@ fn describe(view: &dyn StateView, event: &AuditEvent) -> Result<EventDescription
         }
         AuditEvent::SessionsEnded { account } => ("sessions_ended", Some(name(view, *account)?), Vec::new()),
         AuditEvent::Complained { contest, station, number, kind } => {
-            let details = complaint(contest, *number, "kind", kind.name());
+            let details = complaint(contest, *number, &[("kind", kind.name())]);
             ("complained", Some(station.to_string()), details)
         }
         AuditEvent::ComplaintAnswered { contest, station, number, verdict } => {
-            let details = complaint(contest, *number, "verdict", verdict.name());
+            let details = complaint(contest, *number, &[("verdict", verdict.name())]);
             ("complaint_answered", Some(station.to_string()), details)
+        }
+        AuditEvent::TextReleased { contest, station, number } => {
+            ("text_released", Some(station.to_string()), complaint(contest, *number, &[]))
+        }
+        AuditEvent::TextWithdrawn { contest, station, number, sha256, reason } => {
+            let details = complaint(contest, *number, &[("sha256", &hex(sha256)), ("reason", reason)]);
+            ("text_withdrawn", Some(station.to_string()), details)
         }
         AuditEvent::Observed(observation) => {
             let details = vec![

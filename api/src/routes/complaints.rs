@@ -1,4 +1,5 @@
-//! Endpoints for complaints. Members of the public submit and read complaints, and officials answer them.
+//! Endpoints for complaints. Members of the public submit and read complaints, and officials answer them and
+//! release or withdraw their texts.
 //!
 //! Invariant: complaints are anonymous. Tokens are ignored, and the client address is used only for rate limits. A
 //! complaint never queues: without free capacity it is refused at once.
@@ -9,6 +10,7 @@ use api_contract::dto::complaints::{
     self, ComplaintEntry, ComplaintRequest, ComplaintTaken, StationComplaints, WaitingComplaint,
     WaitingComplaints,
 };
+use api_contract::dto::steps::WithdrawalBody;
 use api_contract::dto::text::station_name;
 use api_contract::error::{Code, Problem};
 use api_contract::limits::COMPLAINT_BODY_BYTES_MAX;
@@ -19,32 +21,44 @@ use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
+use serde_json::Value;
 use tally::account::Role;
 use tally::command::{FormStep, Item, Principal, RequestIdentity};
 use tally::ids::{AccountId, ContestId};
 use tally::outcome::{Answer, Refusal};
 use tally::region::StationCode;
 
-use super::bodies::read_write;
+use super::bodies::{identity, read_write};
 use super::params::Params;
 use super::reading::{contest_named, station_by_code};
+use super::responses::no_content;
 use super::tallies::target;
 use super::{HandlerState, ViewStamp, json, listed, page, precheck, replayed};
 use crate::auth::Caller;
 use crate::complaints::RETRY_AFTER_S;
 
+/// Whether the caller may read the unreleased texts of a station's complaints.
+fn is_official(Caller { account, .. }: &Caller, station: StationCode) -> bool {
+    (account.role.answers() || account.role == Role::Auditor) && account.scope.covers(station)
+}
+
 pub(super) async fn of_station(
     State(state): State<HandlerState>,
+    caller: Option<Extension<Caller>>,
     Path(station): Path<String>,
     params: Params,
 ) -> Result<Response, Problem> {
     let view = state.view(params.read_options()?).await?;
     let station = station_by_code(view.as_ref(), &station)?;
+    let is_for_official = caller.is_some_and(|caller| is_official(&caller, station.code));
     let mut entries = Vec::new();
     for contest in view.catalog().contests_in(station.code.village()) {
         let about = view.complaints(&contest.id, station.code)?;
-        entries
-            .extend(about.iter().map(|(number, complaint)| ComplaintEntry::of(*number, complaint, contest)));
+        entries.extend(
+            about
+                .iter()
+                .map(|(number, complaint)| ComplaintEntry::of(*number, complaint, contest, is_for_official)),
+        );
     }
     let answer = StationComplaints { station: station.code.to_string(), complaints: entries };
     page(ViewStamp::of(view.as_ref()), &answer)
@@ -69,7 +83,7 @@ pub(super) async fn waiting(
         complaints.push(WaitingComplaint {
             station: station.code.to_string(),
             name: station_name(&station),
-            complaint: ComplaintEntry::of(*number, complaint, &contest),
+            complaint: ComplaintEntry::of(*number, complaint, &contest, is_official(&caller, station.code)),
         });
     }
     let next = entries.next.map(|next| next.to_string());
@@ -145,25 +159,64 @@ fn receipt_of(answer: &Answer) -> Result<(ComplaintTaken, bool), Problem> {
     Ok((taken, answer.replay))
 }
 
+/// The station, the contest and the complaint's number, as the path has them.
+type ComplaintPath = Path<(String, String, String)>;
+
 pub(super) async fn answer(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
-    Path((station, contest, number)): Path<(String, String, String)>,
+    path: ComplaintPath,
     request: Request,
 ) -> Result<Response, Problem> {
     precheck::role(&state, &caller, Role::answers).await?;
     let (identity, body) = read_write(request, COMPLAINT_BODY_BYTES_MAX).await?;
     let (verdict, text) = complaints::ComplaintAnswerBody::parse(&body)?;
-    let target = precheck::check_state(&state, |view| {
+    let step = |number| FormStep::AnswerComplaint { number, verdict, text };
+    let (taken, replay) = receipt_of(&take_step(&state, &caller, path, identity, step).await?)?;
+    Ok(replayed(json(StatusCode::OK, &taken)?, replay))
+}
+
+pub(super) async fn release_text(
+    State(state): State<HandlerState>,
+    Extension(caller): Extension<Caller>,
+    path: ComplaintPath,
+    request: Request,
+) -> Result<Response, Problem> {
+    precheck::role(&state, &caller, Role::answers).await?;
+    let identity = identity(&request.into_parts().0, &Value::Null)?;
+    no_content(&take_step(&state, &caller, path, identity, |number| FormStep::ReleaseText { number }).await?)
+}
+
+pub(super) async fn withdraw_text(
+    State(state): State<HandlerState>,
+    Extension(caller): Extension<Caller>,
+    path: ComplaintPath,
+    request: Request,
+) -> Result<Response, Problem> {
+    precheck::role(&state, &caller, Role::answers).await?;
+    let (identity, body) = read_write(request, COMPLAINT_BODY_BYTES_MAX).await?;
+    let reason = WithdrawalBody::parse(&body)?;
+    no_content(
+        &take_step(&state, &caller, path, identity, |number| FormStep::WithdrawText { number, reason })
+            .await?,
+    )
+}
+
+/// Proposes an official's step on one complaint.
+async fn take_step(
+    state: &HandlerState,
+    caller: &Caller,
+    Path((station, contest, number)): ComplaintPath,
+    identity: RequestIdentity,
+    step: impl FnOnce(u32) -> FormStep + Send,
+) -> Result<Answer, Problem> {
+    let target = precheck::check_state(state, |view| {
         target(view, (&contest, &station), caller.account.id, Role::answers)
     })
     .await?;
     let number = parse_number(&number).ok_or_else(|| Problem::of_refusal(&Refusal::ComplaintUnknown))?;
-    let (contest, station) = (target.contest.id, target.station.code);
-    let command = FormStep::AnswerComplaint { number, verdict, text }.on(contest, station);
-    let item = Item { request: Some(identity), command };
-    let (taken, replay) = receipt_of(&state.submit_one(caller.principal(), item).await?)?;
-    Ok(replayed(json(StatusCode::OK, &taken)?, replay))
+    let command = step(number).on(target.contest.id, target.station.code);
+    state.submit_one(caller.principal(), Item { request: Some(identity), command }).await
 }
 
 fn parse_number(text: &str) -> Option<u32> {

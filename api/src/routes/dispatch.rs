@@ -106,6 +106,8 @@ fn officer(call: OfficerCall, method: MethodFilter, listener: Listener) -> Handl
         Call::FileComplaint => on(method, complaints::submit),
         Call::ListOpenComplaints => on(method, complaints::waiting),
         Call::AnswerComplaint => on(method, complaints::answer),
+        Call::ReleaseComplaintText => on(method, complaints::release_text),
+        Call::WithdrawComplaintText => on(method, complaints::withdraw_text),
         Call::GetOwnSmsKey => on(method, sms::own),
         Call::SubmitSms => on(method, sms::submit),
         Call::ReportGateway => on(method, sms::gateways::report),

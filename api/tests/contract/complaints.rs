@@ -40,7 +40,7 @@ async fn anonymous_complaint_is_published_with_its_answer() {
     let entry = &listed.body["complaints"][0];
     assert_eq!(entry["at"], taken.body["at"]);
     let fields = ["kind", "field", "read", "text", "revision", "answer"].map(|key| entry[key].clone());
-    let expected = json!(["wrong_number", "/votes/100025", 91, "41 terbaca 91", 1, null]);
+    let expected = json!(["wrong_number", "/votes/100025", 91, "", 1, null]);
     assert_eq!(Value::from(fields.to_vec()), expected);
     let reviewer = world.token("pembaca").await;
     let waiting = world.by(&reviewer, "GET", "/api/v1/complaints?region=31", &[], None).await;
@@ -57,15 +57,57 @@ async fn anonymous_complaint_is_published_with_its_answer() {
 }
 
 #[tokio::test]
+async fn text_is_public_only_between_its_release_and_its_withdrawal() {
+    const SECRET: &str = "NIK 3175000000000000";
+    let world = World::reported().await;
+    assert_eq!(complain(&world, 1, SECRET).await.status, 201);
+    let public_outlets = async || {
+        let mut count = 0;
+        for path in [PATH, "/tps/3175091001087", "/tps/3175091001087/ppwp"] {
+            count += usize::from(world.get(path).await.text.contains(SECRET));
+        }
+        (count, world.get(PATH).await.body["complaints"][0]["text_state"].clone())
+    };
+    assert_eq!(public_outlets().await, (0, json!("unreleased")));
+    world.add_account("pembaca-jauh", "reviewer", "32").await;
+    for (user, reads) in [("pembaca", true), ("pemantau", true), ("petugas", false), ("pembaca-jauh", false)]
+    {
+        let token = world.token(user).await;
+        for path in [PATH, "/api/v1/complaints?region=31"] {
+            let reply = world.by(&token, "GET", path, &[], None).await;
+            assert_eq!(reply.text.contains(SECRET), reads, "{user} at {path}");
+            assert!(!reply.header("cache-control").contains("public"), "{reply:?}");
+        }
+    }
+    let reviewer = world.token("pembaca").await;
+    assert_eq!(answer(&world, &reviewer, 1, "declined").await.status, 200);
+    assert_eq!(public_outlets().await, (0, json!("unreleased")));
+
+    let release = async || world.write(&reviewer, "POST", &format!("{PATH}/ppwp/1/release"), None).await;
+    assert_eq!(release().await.status, 204);
+    assert_eq!(public_outlets().await, (3, json!("released")));
+
+    let reason = json!({"reason": "memuat data pribadi"});
+    let withdrawn = world.write(&reviewer, "POST", &format!("{PATH}/ppwp/1/withdrawal"), Some(&reason)).await;
+    assert_eq!(withdrawn.status, 204, "{withdrawn:?}");
+    assert_eq!(public_outlets().await, (0, json!("withdrawn")));
+    refused(&release().await, 409, "invalid-state");
+    let audit = world.by(&world.token("pemantau").await, "GET", "/api/v1/audit", &[], None).await.text;
+    assert!(audit.contains("text_withdrawn") && audit.contains("memuat data pribadi"), "{audit}");
+    assert!(!audit.contains(SECRET), "{audit}");
+}
+
+#[tokio::test]
 async fn station_page_shows_escaped_complaint_and_answer() {
     let world = World::reported().await;
     let script = "<script>alert(1)</script>\"'&";
     assert_eq!(complain(&world, 1, script).await.status, 201);
+    let certifier = world.token("pengesah").await;
+    assert_eq!(world.write(&certifier, "POST", &format!("{PATH}/ppwp/1/release"), None).await.status, 204);
     let page = world.get(&format!("/tps/{STATION}/ppwp")).await;
     assert!(!page.text.contains("alert(1)</script>") && page.text.contains("alert(1)"), "{}", page.text);
     assert!(page.text.contains("Menunggu jawaban petugas") && page.text.contains("terbaca 91"));
     assert!(page.text.contains("href=\"/lapor/3175091001087/ppwp\"") && page.text.contains("WIB"));
-    let certifier = world.token("pengesah").await;
     assert_eq!(answer(&world, &certifier, 1, "accepted").await.status, 200);
     let page = world.get(&format!("/tps/{STATION}/ppwp")).await;
     assert!(page.text.contains("Laporan benar") && page.text.contains("angka sama dengan foto"));

@@ -112,6 +112,8 @@ fn writes() -> Vec<RightsCase> {
             "/api/v1/stations/STATION/complaints/ppwp/1/answer",
             json!({"verdict": "declined", "text": "uji"}),
         )),
+        scoped(post("/api/v1/stations/STATION/complaints/ppwp/1/release", json!({}))),
+        scoped(post("/api/v1/stations/STATION/complaints/ppwp/1/withdrawal", json!({"reason": "uji"}))),
         scoped(post("/api/v1/batches", json!({"items": [item]}))),
         RightsCase { headers: &[("content-type", "image/jpeg")], ..post("/api/v1/attachments", json!({})) },
         read("/api/v1/attachments/0000000000000000000000000000000000000000000000000000000000000000"),

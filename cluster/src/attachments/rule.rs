@@ -42,6 +42,8 @@ pub(crate) fn attachment_refs(item: &Item) -> Option<AttachmentRefs<'_>> {
         | FormStep::Approve { .. }
         | FormStep::Complain { .. }
         | FormStep::Undo { .. }
+        | FormStep::ReleaseText { .. }
+        | FormStep::WithdrawText { .. }
         | FormStep::AnswerComplaint { .. } => None,
     }
 }

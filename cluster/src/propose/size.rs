@@ -138,9 +138,11 @@ fn step_bytes(step: &FormStep) -> usize {
         | FormStep::Release { reason, .. }
         | FormStep::Certify { reason, .. }
         | FormStep::Undo { reason, .. }
+        | FormStep::WithdrawText { reason, .. }
         | FormStep::Approve { reason, .. } => reason.len(),
         FormStep::Complain { complaint, .. } => complaint.text.len(),
         FormStep::AnswerComplaint { text, .. } => text.len(),
+        FormStep::ReleaseText { .. } => 0,
     }
 }
 

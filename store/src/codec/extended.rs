@@ -1,10 +1,12 @@
 //! Encodes rows that have extra fields. Feature level 4 adds an extra field to the ledger, regions, stations and
 //! contests. Level 9 adds one to accounts, and a second one to the ledger and contests. Level 10 adds one to the
-//! choice of storage and to events, and a third one to contests. Level 11 adds more to the ledger and to contests.
+//! choice of storage and to events, and a third one to contests. Level 11 adds more to the ledger and to contests,
+//! and one to complaints.
 //!
 //! Invariant: a row whose extra fields have their default values is written in format 1, so earlier releases can read
 //! it and get the same hash. Format 2 is format 1 followed by the first extra field. Format 3 is for rows that use the
-//! second extra field, format 4 for those that use the third, and format 5 for those that use a field of level 11.
+//! second extra field, format 4 for those that use the third, and format 5 for a ledger or contest that uses a field
+//! of level 11.
 
 use tally::contest::{Contest, ContestStatus};
 use tally::ids::LogTime;

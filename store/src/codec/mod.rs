@@ -18,6 +18,7 @@ mod v1;
 use bytes::Bytes;
 use tally::account::Account;
 use tally::command::Proposal;
+use tally::complaint::Complaint;
 use tally::organiser::{Organiser, Profile};
 use tally::outcome::Answer;
 use tally::region::Region;
@@ -89,7 +90,7 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Audit(row) => seal(Format::RowV1, &v1::AuditRecordV1::of(row)),
         Row::Epoch(row) => epoch::seal_epoch(row),
         Row::Resent(row) => seal(Format::RowV1, &v1::ResentCountsV1::of(row)),
-        Row::Complaint(row) => seal(Format::RowV1, &v1::ComplaintV1::of(row)),
+        Row::Complaint(row) => seal_extended::<_, _, u8>(v1::ComplaintV1::of(row), &row.text_state),
         Row::Complaints(row) => seal(Format::RowV1, &v1::ComplaintsV1::of(row)),
         Row::EarlierResult(row) => seal(Format::RowV1, &v1::EarlierResultV1::of(row)),
         Row::SeatPlan(row) => seal(Format::RowV1, &v1::SeatPlanV1::of(row)),
@@ -180,7 +181,11 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
         RowKey::Confirmation(..) => Row::Confirmation(row_v1::<v1::ChangeV1, _>(bytes)?),
         RowKey::Removed(_) => Row::Removed(row_v1::<v1::RemovedFormV1, RemovedForm>(bytes)?.into()),
         RowKey::Node(_) => Row::Node(row_v1::<v1::NodeReleaseV1, _>(bytes)?),
-        RowKey::Complaint(..) => Row::Complaint(row_v1::<v1::ComplaintV1, _>(bytes)?),
+        RowKey::Complaint(..) => {
+            Row::Complaint(unseal_extended::<Complaint, v1::ComplaintV1, _, u8>(bytes, |row| {
+                &mut row.text_state
+            })?)
+        }
         RowKey::Complaints(..) => Row::Complaints(row_v1::<v1::ComplaintsV1, _>(bytes)?),
     })
 }

@@ -47,7 +47,9 @@ impl DirtyRegions {
             RowKey::Aggregate(contest, region) => regions.push((*contest, *region)),
             // Mark the village as dirty, so that the publisher checks the pages of the village's stations. The
             // publisher decides from the village's version whether the village page changed too.
-            RowKey::Complaints(station, contest) => regions.push((*contest, station.village())),
+            RowKey::Complaints(station, contest) | RowKey::Complaint(contest, station, _) => {
+                regions.push((*contest, station.village()));
+            }
             RowKey::Region(_)
             | RowKey::Station(_)
             | RowKey::Contest(_)
@@ -85,8 +87,7 @@ impl DirtyRegions {
             | RowKey::PastStation(..)
             | RowKey::Removed(_)
             | RowKey::Confirmers(..)
-            | RowKey::Confirmation(..)
-            | RowKey::Complaint(..) => {}
+            | RowKey::Confirmation(..) => {}
         }
     }
 }

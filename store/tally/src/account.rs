@@ -109,7 +109,7 @@ impl Role {
         matches!(self, Self::SuperAdmin)
     }
 
-    /// Whether the role may answer complaints.
+    /// Whether the role may answer complaints, and release or withdraw their texts.
     pub const fn answers(self) -> bool {
         matches!(self, Self::SuperAdmin | Self::Admin | Self::Certifier | Self::Reviewer)
     }

@@ -210,6 +210,21 @@ pub enum AuditEvent {
     },
     /// The short names or portraits of a contest changed.
     ProfilesDefined(ContestId),
+    /// The text of a complaint became public.
+    TextReleased {
+        contest: ContestId,
+        station: StationCode,
+        number: u32,
+    },
+    /// The text of a complaint was erased.
+    TextWithdrawn {
+        contest: ContestId,
+        station: StationCode,
+        number: u32,
+        /// The hash of the text.
+        sha256: [u8; 32],
+        reason: String,
+    },
 }
 
 /// A record of the audit log, keyed by its position in the Raft log.

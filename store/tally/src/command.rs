@@ -289,6 +289,15 @@ pub enum FormStep {
         verdict: ComplaintVerdict,
         text: String,
     },
+    /// Makes the text of a complaint public. Needs feature level 11.
+    ReleaseText {
+        number: u32,
+    },
+    /// Erases the text of a complaint. Needs feature level 11.
+    WithdrawText {
+        number: u32,
+        reason: String,
+    },
     /// Returns the form to what it was before an import, unless it has changed since. Needs feature level 10.
     Undo {
         import: ImportId,

@@ -1,7 +1,7 @@
 //! Public complaints about a station's form, and their answers.
 //!
-//! Invariant: a complaint stores nothing about its author and changes only once, when it is answered. The number of
-//! complaints per form is limited, so they cannot fill the state.
+//! Invariant: a complaint stores nothing about its author, and is answered once. Its text is public only while it is
+//! released. The number of complaints per form is limited, so they cannot fill the state.
 
 use alloc::string::String;
 
@@ -11,6 +11,8 @@ use crate::ids::{AccountId, ContestId, LogTime, NodeId};
 
 use crate::region::StationCode;
 
+/// From this feature level on, officials release and withdraw the texts of complaints.
+pub const TEXTS_LEVEL: u32 = 11;
 pub const COMPLAINT_BYTES_MAX: usize = 500;
 pub const COMPLAINT_ANSWER_BYTES_MAX: usize = 1_000;
 pub const COMPLAINTS_OPEN_MAX: u32 = 10;
@@ -99,6 +101,43 @@ impl ComplaintVerdict {
     }
 }
 
+/// Who may read a complaint's text. A text moves only to a later state. The stored numbers are frozen.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub enum TextState {
+    /// Only officials may read it.
+    #[default]
+    Unreleased,
+    Released,
+    /// The text is erased.
+    Withdrawn,
+}
+
+impl TextState {
+    /// All states, in the order of their stored numbers.
+    pub const ALL: [Self; 3] = [Self::Unreleased, Self::Released, Self::Withdrawn];
+
+    pub const fn number(self) -> u8 {
+        match self {
+            Self::Unreleased => 0,
+            Self::Released => 1,
+            Self::Withdrawn => 2,
+        }
+    }
+
+    pub fn from_number(number: u8) -> Option<Self> {
+        Self::ALL.into_iter().find(|state| state.number() == number)
+    }
+
+    /// The name on the wire.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Unreleased => "unreleased",
+            Self::Released => "released",
+            Self::Withdrawn => "withdrawn",
+        }
+    }
+}
+
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NewComplaint {
     pub kind: ComplaintKind,
@@ -119,13 +158,27 @@ pub struct Complaint {
     pub field: Option<Field>,
     /// The correct number for the box `field`, according to the complainant.
     pub read: Option<u32>,
+    /// The complainant's words. Public outlets use [`Self::public_text`].
     pub text: String,
+    pub text_state: TextState,
     /// When the complaint was submitted, by the leader's clock.
     pub at: LogTime,
     /// Log index of submission.
     pub index: u64,
     /// The answer; `None` while the complaint is open.
     pub answer: Option<ComplaintAnswer>,
+}
+
+impl Complaint {
+    /// The text if it is released, and otherwise an empty one.
+    pub fn public_text(&self) -> &str {
+        if self.text_state == TextState::Released { &self.text } else { "" }
+    }
+
+    /// The state of the text; `None` if the complainant wrote none.
+    pub fn state_of_text(&self) -> Option<TextState> {
+        (!self.text.is_empty() || self.text_state == TextState::Withdrawn).then_some(self.text_state)
+    }
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]

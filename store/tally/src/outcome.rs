@@ -117,6 +117,8 @@ pub enum Refusal {
     /// No complaint about this form has that number.
     ComplaintUnknown,
     ComplaintAnswered,
+    /// The complainant wrote no text, or it is withdrawn.
+    ComplaintWithoutText,
     InvalidComplaint(ComplaintProblem),
     /// The command conflicts with the master data or with a rehearsal.
     Obstructed(Obstacle),
@@ -182,6 +184,7 @@ impl Refusal {
             Self::InvalidState { .. }
             | Self::AlreadyFounded
             | Self::ComplaintAnswered
+            | Self::ComplaintWithoutText
             | Self::Obstructed(_) => "invalid-state",
             Self::InvalidForm(_) => "invalid-form",
             Self::ConfirmationRequired { .. } => "confirmation-required",

@@ -7,6 +7,7 @@ use tally::audit::{Actor, AuditEvent, AuditRecord};
 use tally::command::{Command, FormStep, Header, Item, Principal, Proposal};
 use tally::complaint::{
     Complaint, ComplaintAnswer, ComplaintKind, ComplaintReceipt, ComplaintVerdict, Complaints, NewComplaint,
+    TextState,
 };
 use tally::form::Field;
 use tally::ids::{AccountId, LogTime, NodeId};
@@ -47,6 +48,7 @@ fn complaint(answer: Option<ComplaintAnswer>) -> Row {
         field: None,
         read: None,
         text: "foto tertukar".to_owned(),
+        text_state: TextState::Unreleased,
         at: LogTime(5),
         index: 300,
         answer,

@@ -163,6 +163,8 @@ catalog! {
     // Complaints
     complaint_unknown(): "Laporan dengan nomor ini tidak ada.", "No complaint has this number.";
     complaint_answered(): "Laporan ini sudah dijawab.", "This complaint is answered already.";
+    complaint_without_text(): "Laporan ini tidak mempunyai keterangan, atau keterangannya sudah ditarik.",
+        "This complaint has no text, or its text is withdrawn.";
     complaint_rate_exceeded(count, minutes):
         "Dari alamat ini sudah {count} laporan dalam 10 menit. Coba lagi dalam {minutes} menit.",
         "This address has sent {count} complaints in 10 minutes. Try again in {minutes} minutes.";

@@ -150,7 +150,7 @@ async function complaint(stage) {
   await page.getByRole("status").filter({ hasText: "Laporan nomor 1 tersimpan" }).waitFor();
   await accessible(page, "lapor-terkirim");
   await page.getByRole("link", { name: "Kembali ke halaman TPS" }).click();
-  await page.getByText("Di foto terbaca 47.").waitFor();
+  await page.getByText("Keterangan pelapor tidak ditampilkan").waitFor();
   reader.complaints = reader.complaints.filter((said) => !/status of 4\d\d/.test(said));
   await reader.close();
 }

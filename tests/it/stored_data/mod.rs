@@ -24,7 +24,7 @@ const MOMENT: [&str; 4] = ["as_of", "index", "next_poll_ms", "version"];
 /// Fields whose values come from the photo files. Backups do not contain those files.
 const PHOTO: [&str; 2] = ["media_type", "size"];
 /// Fields that later releases added to responses.
-const ADDED: [&str; 9] = [
+const ADDED: [&str; 10] = [
     "counted",
     "counted_basis_points",
     "votes_on_forms",
@@ -34,6 +34,7 @@ const ADDED: [&str; 9] = [
     "rule",
     "notices",
     "contestants",
+    "text_state",
 ];
 
 #[tokio::test]
@@ -87,7 +88,12 @@ async fn answers_as(nodes: &[Node], recorded: &Value, but_for: &[&str]) {
         let answer = client::send(http.get(format!("{}{path}", node.public))).await.unwrap();
         let mut now = answer.expect_status(200).json();
         remove_added(&mut now, before);
-        assert_eq!(without(now, but_for), without(before.clone(), but_for), "{path}");
+        let mut before = before.clone();
+        // No official has released the texts of these complaints.
+        for complaint in before.get_mut("complaints").and_then(Value::as_array_mut).into_iter().flatten() {
+            complaint["text"] = json!("");
+        }
+        assert_eq!(without(now, but_for), without(before, but_for), "{path}");
     }
     let keys = node.dir.join("keys");
     write_file(&keys, &client::send(http.get(format!("{}/log/keys", node.public))).await.unwrap().text);

@@ -157,8 +157,13 @@ pub struct ComplaintEntry {
     /// The number that the reporter read in that box.
     #[schema(required)]
     pub read: Option<u32>,
-    /// In the reporter's words; may be empty.
+    /// In the reporter's words; may be empty. Until it is released, only auditors and the officials who may answer the
+    /// complaint get it.
     pub text: String,
+    /// `unreleased`, `released` or `withdrawn`. Absent if the reporter wrote no text.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<sets::TextState>)]
+    pub text_state: Option<String>,
     /// When the complaint was filed: the timestamp of its Raft log entry.
     pub at: String,
     /// Log index.
@@ -236,7 +241,8 @@ impl From<&ComplaintReceipt> for ComplaintTaken {
 }
 
 impl ComplaintEntry {
-    pub fn of(number: u32, complaint: &Complaint, contest: &Contest) -> Self {
+    /// The entry has an unreleased text only if `is_for_official`.
+    pub fn of(number: u32, complaint: &Complaint, contest: &Contest, is_for_official: bool) -> Self {
         Self {
             contest: contest.id.to_string(),
             number,
@@ -244,7 +250,8 @@ impl ComplaintEntry {
             kind: complaint.kind.name().to_owned(),
             field: complaint.field.map(|field| pointer(field, contest)),
             read: complaint.read,
-            text: complaint.text.clone(),
+            text: if is_for_official { complaint.text.clone() } else { complaint.public_text().to_owned() },
+            text_state: complaint.state_of_text().map(|state| state.name().to_owned()),
             at: time(complaint.at),
             index: complaint.index,
             answer: complaint.answer.as_ref().map(ComplaintAnswered::from),

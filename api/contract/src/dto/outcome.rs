@@ -115,6 +115,7 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
         | Refusal::ComplaintsFull
         | Refusal::ComplaintUnknown
         | Refusal::ComplaintAnswered
+        | Refusal::ComplaintWithoutText
         | Refusal::InvalidComplaint(_) => {}
     }
     problem

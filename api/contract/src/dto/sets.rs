@@ -97,6 +97,8 @@ closed_sets! {
 
     /// The kind of a complaint.
     ComplaintKind = complaint::ComplaintKind::ALL.map(complaint::ComplaintKind::name);
+    /// Who may read the text of a complaint.
+    TextState = complaint::TextState::ALL.map(complaint::TextState::name);
     /// The answer to a complaint.
     ComplaintVerdict = verdicts();
     /// The state of a complaint: `open`, or its verdict.

@@ -67,6 +67,20 @@ body! {
     }
 }
 
+body! {
+    /// Body of a request that withdraws personal data.
+    #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+    #[serde(deny_unknown_fields)]
+    pub struct WithdrawalBody {
+        /// The reason. Only the audit log shows it.
+        pub reason: String => not_blank(REASON_BYTES_MAX, texts::reason_wrong()),
+    }
+
+    fn build(body) -> Option<String> {
+        reason
+    }
+}
+
 /// Response to a second reading.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Reviewed {

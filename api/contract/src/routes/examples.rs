@@ -27,6 +27,7 @@ pub(super) const ATTACHMENTS: &str =
     r#"{"attachments": ["9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"]}"#;
 pub(super) const COMPLAINT: &str = r#"{"contest": "ppwp", "revision": 1, "kind": "wrong_number",
     "field": "/votes/100025", "read": 10, "text": "Di foto tertulis 10."}"#;
+pub(super) const WITHDRAWAL: &str = r#"{"reason": "Memuat NIK"}"#;
 pub(super) const SMS: &str = r#"{"parts": ["0000 0425 2729 4880 202 38 7 6 253"]}"#;
 pub(super) const GATEWAY_REPORT: &str = r#"{"received": 12, "accepted": 11, "rejected": 0, "unknown": 1, "dropped": 0,
     "answered": 11, "waiting": 0, "waiting_s": 0, "incomplete": 0, "answers_waiting": 0, "answers_waiting_s": 0,

@@ -28,7 +28,7 @@ use crate::dto::requests::RequestFound;
 use crate::dto::seats::SeatsBody;
 use crate::dto::session::{Account, OwnStations, SignInBody, SignedIn};
 use crate::dto::sms::{GatewayReport, Gateways, OwnSms, SmsBody, SmsResult};
-use crate::dto::steps::{PhotosBody, ReviewBody, Reviewed, StepBody};
+use crate::dto::steps::{PhotosBody, ReviewBody, Reviewed, StepBody, WithdrawalBody};
 use crate::dto::submission::TallyBody;
 use crate::dto::upkeep::PagesReloaded;
 
@@ -130,6 +130,13 @@ routes! {
             body::<ComplaintAnswerBody>(r#"{"verdict": "accepted", "text": "Formulir sudah dikoreksi."}"#)
             => [json::<ComplaintTaken>(200)],
             "Answer a complaint | Jawab laporan", "Each complaint gets one answer, which is public.";
+        ReleaseComplaintText: Post "/api/v1/stations/{station}/complaints/{contest}/{number}/release", TOKEN, [KEY]
+            => [status(204)],
+            "Release a complaint's text | Tampilkan keterangan pelapor", "The text is public only after this step.";
+        WithdrawComplaintText: Post "/api/v1/stations/{station}/complaints/{contest}/{number}/withdrawal", TOKEN, [KEY],
+            body::<WithdrawalBody>(examples::WITHDRAWAL) => [status(204)],
+            "Withdraw a complaint's text | Tarik keterangan pelapor",
+            "Erases the text permanently. The audit log keeps its hash.";
 
         GetOwnSmsKey: Get "/api/v1/me/sms", TOKEN, [] => [json::<OwnSms>(200)],
             "SMS gateway number and own SMS key | Nomor gerbang SMS dan kunci SMS akun ini",

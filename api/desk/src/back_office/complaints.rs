@@ -1,4 +1,5 @@
-//! Back office pages for complaints: a region's open complaints, and the page for replying to one.
+//! Back office pages for complaints: a region's open complaints, and the page for replying to one and for
+//! releasing or withdrawing its text.
 //!
 //! A complaint's text is labelled as the complainant's own words. A reply is sent with the idempotency key that is
 //! embedded in the reply page.
@@ -14,7 +15,7 @@ use api_site::web::{complaint_label, verdict_label, when};
 use axum::extract::Path;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
-use tally::complaint::ComplaintVerdict;
+use tally::complaint::{ComplaintVerdict, TextState};
 
 use super::blocks::{Block, Field, Form, Kind, Row, Section, Table, columns};
 use super::failure::Failure;
@@ -23,7 +24,7 @@ use super::places::Place;
 use super::session::FormPost;
 use super::urls::{self, escaped, parameter};
 use super::visitor::Visitor;
-use super::{contests, paper};
+use super::{contests, paper, withdrawal};
 
 const PAGE: usize = 100;
 
@@ -117,6 +118,9 @@ pub(super) async fn one(
     let form = format!("/meja/formulir/{}/{station}", contest.id);
     let blocks = vec![Block::pairs(pairs), Block::link(form, "Lihat formulirnya")];
     let mut sections = vec![Section::new("", blocks)];
+    let action = format!("/meja/laporan/{}/{station}/{}", contest.id, complaint.number);
+    let may_act = visitor.is(&ANSWERING_ROLES) && visitor.covers(&station);
+    sections.extend(text_section(&complaint, may_act.then_some(&action)));
     if let Some(answer) = &complaint.answer {
         let pairs = [
             ("Keputusan", verdict_label(&answer.verdict).to_owned()),
@@ -125,8 +129,7 @@ pub(super) async fn one(
             ("Waktu", when(&answer.at, &station)),
         ];
         sections.push(Section::new("Jawaban", vec![Block::pairs(pairs)]));
-    } else if visitor.is(&ANSWERING_ROLES) && visitor.covers(&station) {
-        let action = format!("/meja/laporan/{}/{station}/{}", contest.id, complaint.number);
+    } else if may_act {
         let verdicts = ComplaintVerdict::ALL.map(|verdict| (verdict.name(), verdict_label(verdict.name())));
         let fields = vec![
             Field::choice("keputusan", "Keputusan", &verdicts, ComplaintVerdict::Declined.name()),
@@ -140,18 +143,56 @@ pub(super) async fn one(
     Ok(frame::page(frame, &heading, sections))
 }
 
+/// Says who can read the complaint's text. With `action`, the page's address, it offers the release and the withdrawal.
+fn text_section(complaint: &ComplaintEntry, action: Option<&String>) -> Option<Section> {
+    let state =
+        TextState::ALL.into_iter().find(|state| Some(state.name()) == complaint.text_state.as_deref())?;
+    let mut blocks = vec![Block::text(match state {
+        TextState::Unreleased => {
+            "Belum tampil untuk umum. Tampilkan hanya kalau tidak memuat data pribadi atau tuduhan."
+        }
+        TextState::Released => "Tampil untuk semua orang di halaman TPS.",
+        TextState::Withdrawn => "Sudah ditarik dan dihapus.",
+    })];
+    if let Some(action) = action.filter(|_| state != TextState::Withdrawn) {
+        let release = Form::post(format!("{action}/tampilkan"), "Tampilkan untuk umum", Vec::new());
+        blocks.extend((state == TextState::Unreleased).then_some(Block::Form(release)));
+        blocks.push(withdrawal::form(format!("{action}/tarik"), "Tarik keterangan", None));
+    }
+    Some(Section::new("Keterangan pelapor", blocks))
+}
+
+/// The contest, the station and the complaint's number, as the page's path has them.
+type ComplaintPath = Path<(String, String, String)>;
+
+/// The API call of a step on a complaint, and the way back to its page with `message`.
+fn step(Path((contest, station, number)): ComplaintPath, name: &str, message: &str) -> (Call, Response) {
+    let (contest, station, number) = (escaped(&contest), escaped(&station), escaped(&number));
+    let path = format!("/api/v1/stations/{station}/complaints/{contest}/{number}/{name}");
+    let address = format!("/meja/laporan/{contest}/{station}/{number}?pesan={message}");
+    (Call::new(Method::POST, path), Redirect::to(&address).into_response())
+}
+
 /// `POST /meja/laporan/{contest}/{station}/{number}`.
-pub(super) async fn answer(
-    Path((contest, station, number)): Path<(String, String, String)>,
-    posted: FormPost,
-) -> Result<Response, Failure> {
+pub(super) async fn answer(path: ComplaintPath, posted: FormPost) -> Result<Response, Failure> {
     // A reply is a single line, so collapse the text area's line breaks.
     let text = posted.text("alasan").split_whitespace().collect::<Vec<_>>().join(" ");
     let body = ComplaintAnswerBody { verdict: posted.text("keputusan").to_owned(), text };
-    let (contest, station, number) = (escaped(&contest), escaped(&station), escaped(&number));
-    let path = format!("/api/v1/stations/{station}/complaints/{contest}/{number}/answer");
-    let call = Call::new(Method::POST, path).with_json(&body)?.with_key(posted.key()?)?;
-    posted.visitor.client.call::<ComplaintTaken>(&call).await?;
-    let address = format!("/meja/laporan/{contest}/{station}/{number}?pesan=laporan-dijawab");
-    Ok(Redirect::to(&address).into_response())
+    let (call, back) = step(path, "answer", "laporan-dijawab");
+    posted.visitor.client.call::<ComplaintTaken>(&call.with_json(&body)?.with_key(posted.key()?)?).await?;
+    Ok(back)
+}
+
+/// `POST /meja/laporan/{contest}/{station}/{number}/tampilkan`.
+pub(super) async fn release_text(path: ComplaintPath, posted: FormPost) -> Result<Response, Failure> {
+    let (call, back) = step(path, "release", "keterangan-tampil");
+    posted.visitor.client.call_without_result(&call.with_key(posted.key()?)?).await?;
+    Ok(back)
+}
+
+/// `POST /meja/laporan/{contest}/{station}/{number}/tarik`.
+pub(super) async fn withdraw_text(path: ComplaintPath, posted: FormPost) -> Result<Response, Failure> {
+    let (call, back) = step(path, "withdrawal", "keterangan-ditarik");
+    withdrawal::send(&posted, call).await?;
+    Ok(back)
 }

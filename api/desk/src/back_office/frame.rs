@@ -78,7 +78,7 @@ pub(super) struct Frame {
 }
 
 /// The notices that the query parameter `pesan` can select. Other values are ignored, so a URL cannot inject text.
-const MESSAGES: [(&str, &str); 17] = [
+const MESSAGES: [(&str, &str); 19] = [
     ("disimpan", "Formulir disimpan. Angka sebelumnya tetap ada dalam riwayat."),
     ("ditahan", "Formulir ditahan dan tidak ikut dijumlahkan."),
     ("dilepas", "Penahanan dicabut; formulir ikut dijumlahkan."),
@@ -89,6 +89,8 @@ const MESSAGES: [(&str, &str); 17] = [
     ("menentukan", "Bacaan tadi sama dengan bacaan kedua, jadi angka itu yang sekarang dipakai."),
     ("terbaca", "Akun ini tidak dapat membaca formulir ini: sudah membacanya, atau bukan tugasnya."),
     ("laporan-dijawab", "Laporan dijawab; jawabannya tampil di halaman TPS."),
+    ("keterangan-tampil", "Keterangan pelapor tampil di halaman TPS."),
+    ("keterangan-ditarik", "Keterangan pelapor ditarik."),
     ("akun-diubah", "Akun diubah."),
     ("sesi-diakhiri", "Semua sesi akun itu diakhiri."),
     ("sandi-diganti", "Kata sandi diganti. Masuk dengan yang baru."),

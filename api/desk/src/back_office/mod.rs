@@ -42,6 +42,7 @@ mod transport;
 mod uploads;
 mod urls;
 mod visitor;
+mod withdrawal;
 
 use std::sync::Arc;
 
@@ -81,6 +82,8 @@ pub fn router(
         .route("/meja/sahkan", get(certify::page).post(certify::send))
         .route("/meja/laporan", get(complaints::list))
         .route("/meja/laporan/{contest}/{station}/{number}", get(complaints::one).post(complaints::answer))
+        .route("/meja/laporan/{contest}/{station}/{number}/tampilkan", post(complaints::release_text))
+        .route("/meja/laporan/{contest}/{station}/{number}/tarik", post(complaints::withdraw_text))
         .route("/meja/rekap", get(recap::page))
         .route("/meja/akun", get(accounts::list).post(accounts::create))
         .route("/meja/akun/{name}", get(accounts::one).post(accounts::change))

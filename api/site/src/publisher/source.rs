@@ -196,6 +196,10 @@ pub(super) fn version(view: &dyn StateView, subject: Subject) -> Result<u64, Rea
             // The page also shows the station's other ballots, so the version adds up the event counts of all ballots.
             // Counts only grow, so any change raises the version.
             let mut version = view.complaint_counts(&contest, station)?.version();
+            if version > 0 {
+                let complaints = view.complaints(&contest, station)?;
+                version += complaints.iter().map(|(_, one)| u64::from(one.text_state.number())).sum::<u64>();
+            }
             for other in view.catalog().contests_in(station.village()) {
                 let events = view.tally(&other.id, station)?.map_or(0, |tally| tally.events);
                 version += u64::from(events);
@@ -254,6 +258,6 @@ mod tests {
         let target = Source::Html(Target::Form(station, contest));
         let made = target.render(&*view, Conditions::quiet(0)).unwrap().unwrap();
         let text = String::from_utf8(made.page.body().to_vec()).unwrap();
-        assert!(text.contains("Laporan 1: Lainnya") && !text.contains("<b>foto"), "{text}");
+        assert!(text.contains("Laporan 1: Lainnya") && text.contains("sebelum disetujui petugas"), "{text}");
     }
 }

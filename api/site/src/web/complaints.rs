@@ -1,11 +1,11 @@
 //! Formats complaints for a station's page, and lists the form's boxes that a complaint can refer to.
 //!
-//! A complainant's text is always attributed to them and escaped.
+//! A complainant's text appears only after its release. It is always attributed to them and escaped.
 
 use api_contract::ballot::ballot;
 use api_contract::dto::flags::pointer;
 use api_contract::dto::text::grouped;
-use tally::complaint::{Complaint, ComplaintKind, ComplaintVerdict};
+use tally::complaint::{Complaint, ComplaintKind, ComplaintVerdict, TextState};
 use tally::contest::Contest;
 use tally::form::{Field, Form};
 
@@ -28,6 +28,8 @@ pub(super) struct ComplaintLine {
     /// The name of the disputed field of the form, followed by the value that the complainant read there, if given.
     pub(super) place: Option<String>,
     pub(super) text: String,
+    /// Why the text is not shown.
+    pub(super) text_note: Option<&'static str>,
     pub(super) answer: Option<AnswerLine>,
 }
 
@@ -74,7 +76,12 @@ fn line(number: u32, complaint: &Complaint, contest: &Contest, zone: Zone) -> Co
         revision: complaint.revision,
         time: datetime::format(complaint.at, zone),
         place,
-        text: complaint.text.clone(),
+        text: complaint.public_text().to_owned(),
+        text_note: complaint.state_of_text().and_then(|state| match state {
+            TextState::Unreleased => Some("Keterangan pelapor tidak ditampilkan sebelum disetujui petugas."),
+            TextState::Released => None,
+            TextState::Withdrawn => Some("Keterangan pelapor ditarik oleh petugas."),
+        }),
         answer: complaint.answer.as_ref().map(|answer| AnswerLine {
             verdict: verdict_label(answer.verdict),
             text: answer.text.clone(),

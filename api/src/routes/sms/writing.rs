@@ -158,6 +158,7 @@ fn rejection(refusal: &Refusal) -> Option<Rejection> {
         | Refusal::ComplaintsFull
         | Refusal::ComplaintUnknown
         | Refusal::ComplaintAnswered
+        | Refusal::ComplaintWithoutText
         | Refusal::InvalidComplaint(_) => Some(Rejection::Locked),
     }
 }

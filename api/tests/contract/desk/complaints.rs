@@ -25,7 +25,8 @@ async fn complaint_form_works_without_scripts() {
     );
     let page = browser.get(sent.header("location")).await;
     assert!(page.text.contains("Laporan nomor 1 tersimpan"));
-    let kept = world.get("/api/v1/stations/3175091001087/complaints").await;
+    let reviewer = world.token("pembaca").await;
+    let kept = world.by(&reviewer, "GET", "/api/v1/stations/3175091001087/complaints", &[], None).await;
     assert_eq!(kept.body["complaints"][0]["text"], "dua baris");
 }
 
@@ -89,4 +90,21 @@ async fn reviewer_answers_complaint_from_the_queue() {
     let mut auditor = signed_in(&world, "pemantau").await;
     assert_eq!(auditor.get(one).await.status, 200);
     assert_eq!(auditor.get("/meja/laporan/ppwp/3175091001087/2").await.status, 404);
+}
+
+#[tokio::test]
+async fn reviewer_releases_and_withdraws_a_text() {
+    let world = World::reported().await;
+    let fields = [("jenis", "other"), ("teks", "rahasia-warga")];
+    assert_eq!(Browser::new(&world.officer).fill(PAGE, (PAGE, "jenis"), &fields).await.status, 303);
+    let mut reviewer = signed_in(&world, "pembaca").await;
+    let one = "/meja/laporan/ppwp/3175091001087/1";
+    assert!(reviewer.get(one).await.text.contains("rahasia-warga"));
+    let is_public = async || world.get("/tps/3175091001087/ppwp").await.text.contains("rahasia-warga");
+    assert_eq!(reviewer.fill(one, (&format!("{one}/tampilkan"), "kunci"), &[]).await.status, 303);
+    assert!(is_public().await);
+    let sent = reviewer.fill(one, (&format!("{one}/tarik"), "sebab"), &[("sebab", "memuat nama")]).await;
+    let page = reviewer.get(sent.header("location")).await.text;
+    assert!(page.contains("Sudah ditarik") && !page.contains("rahasia-warga"), "{page}");
+    assert!(!is_public().await);
 }

@@ -64,6 +64,9 @@ choice! {
         // Available from feature level 10 on.
         24 => OrganiserDefined { name: String },
         25 => ProfilesDefined(contest: String),
+        // Available from feature level 11 on.
+        26 => TextReleased { contest: String, station: u64, number: u32 },
+        27 => TextWithdrawn { contest: String, station: u64, number: u32, sha256: [u8; 32], reason: String },
     }
 }
 

@@ -92,6 +92,9 @@ choice! {
         29 => Attach { revision: u32, attachments: Vec<[u8; 32]>, holders: Vec<u64> },
         // Available from feature level 10 on.
         35 => Undo { import: [u8; 8], reason: String },
+        // Available from feature level 11 on.
+        40 => ReleaseText { number: u32 },
+        41 => WithdrawText { number: u32, reason: String },
     }
 }
 

@@ -30,7 +30,7 @@ record! {
         at: u64,
         index: u64,
         answer: Option<ComplaintAnswerV1>,
-    }
+    } without text_state
 }
 
 record! {

@@ -33,7 +33,7 @@ pub(super) use rows::{
 use tally::account::{Role, Scope};
 use tally::audit::RejectionKind;
 use tally::calendar::Day;
-use tally::complaint::{ComplaintKind, ComplaintVerdict};
+use tally::complaint::{ComplaintKind, ComplaintVerdict, TextState};
 use tally::epoch::EpochCause;
 use tally::form::Field;
 use tally::ids::{
@@ -237,7 +237,7 @@ wrapped!(AccountId(u64), NodeId(u64), LogTime(u64), RuleSet(u64), Field(u16), Da
 wrapped!(SessionId([u8; 16]), RequestKey([u8; 16]), Fingerprint([u8; 16]));
 wrapped!(FormDigest([u8; 32]), AttachmentId([u8; 32]), ImportId([u8; 8]));
 numbered!(Level, Role, Severity, StationKind, TallyState, EventKind, CountKind, EpochCause, RejectionKind);
-numbered!(ComplaintKind, ComplaintVerdict);
+numbered!(ComplaintKind, ComplaintVerdict, TextState);
 
 impl<T, S: Stored<T>> Stored<Option<T>> for Option<S> {
     fn of(value: &Option<T>) -> Self {

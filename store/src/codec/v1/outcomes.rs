@@ -62,6 +62,8 @@ choice! {
         19 => InvalidComplaint(problem: ComplaintProblemV1),
         // Available from feature level 4 on.
         20 => Obstructed(obstacle: ObstacleV1),
+        // Available from feature level 11 on.
+        21 => ComplaintWithoutText,
     }
 }
 

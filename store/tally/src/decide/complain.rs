@@ -4,7 +4,8 @@
 
 use crate::audit::AuditEvent;
 use crate::complaint::{
-    COMPLAINT_BYTES_MAX, Complaint, ComplaintKind, ComplaintReceipt, Complaints, NewComplaint, text_allowed,
+    COMPLAINT_BYTES_MAX, Complaint, ComplaintKind, ComplaintReceipt, Complaints, NewComplaint, TextState,
+    text_allowed,
 };
 use crate::form::Field;
 use crate::outcome::{ComplaintProblem, Outcome, Refusal};
@@ -41,6 +42,7 @@ pub(super) fn decide(
         field: new_complaint.field,
         read: new_complaint.read,
         text: new_complaint.text.clone(),
+        text_state: TextState::Unreleased,
         at: case.now,
         index: case.place.index,
         answer: None,

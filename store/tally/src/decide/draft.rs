@@ -123,6 +123,11 @@ impl Draft {
         if self.exceeds(ITEM_WORK_MAX) { Err(Obstacle::TooMuchWork) } else { Ok(()) }
     }
 
+    /// Makes the publishers of static sites check every page in their next round, as a change of master data does.
+    pub(super) const fn outdate_published_pages(&mut self, case: &Case<'_>) {
+        self.ledger.master_data.index = case.place.index;
+    }
+
     pub(super) fn note(&mut self, event: AuditEvent) {
         self.notes.push(event);
     }

@@ -2,6 +2,7 @@
 
 use crate::amendment::AMENDMENTS_LEVEL;
 use crate::command::FormStep;
+use crate::complaint::TEXTS_LEVEL;
 use crate::form::LONE_TOTAL_LEVEL;
 use crate::station::{CountKind, IMPORT_LEVEL, UNMARKED_LEVEL};
 
@@ -11,7 +12,10 @@ use super::draft::{Case, Draft};
 use super::error::CommandResult;
 use super::rights::Caller;
 use super::tallying::Target;
-use super::{answer_complaint, attach, certify, complain, correct, imports, phase, report, review, undo};
+use super::{
+    answer_complaint, attach, certify, complain, complaint_text, correct, imports, phase, report, review,
+    undo,
+};
 
 pub(super) const fn level_required(step: &FormStep) -> u32 {
     if step.has_lone_total() {
@@ -28,6 +32,7 @@ pub(super) const fn level_required(step: &FormStep) -> u32 {
         }
         FormStep::Attach { .. } => PHOTOS_FOLLOW_LEVEL,
         FormStep::Undo { .. } => IMPORT_LEVEL,
+        FormStep::ReleaseText { .. } | FormStep::WithdrawText { .. } => TEXTS_LEVEL,
         FormStep::Report { .. }
         | FormStep::Correct { .. }
         | FormStep::Hold { .. }
@@ -78,6 +83,10 @@ pub(super) fn decide(
         FormStep::AnswerComplaint { number, verdict, text } => {
             let answer = answer_complaint::AnswerArguments { number: *number, verdict: *verdict, text };
             answer_complaint::decide(case, caller, draft, target, &answer)
+        }
+        FormStep::ReleaseText { number } => complaint_text::release(case, caller, draft, target, *number),
+        FormStep::WithdrawText { number, reason } => {
+            complaint_text::withdraw(case, caller, draft, target, *number, reason)
         }
         FormStep::Undo { import, reason } => undo::decide(case, caller, draft, target, *import, reason),
     }

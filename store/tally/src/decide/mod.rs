@@ -15,6 +15,7 @@ mod certify;
 mod close_session;
 mod closing;
 mod complain;
+mod complaint_text;
 mod correct;
 mod define_accounts;
 mod define_contest;
@@ -127,7 +128,7 @@ fn draft_decision(
         Err(Stop::Failed(error)) => return Err(error),
     };
     if draft.ledger.level >= AMENDMENTS_LEVEL && changed_master_data(&item.command, &outcome) {
-        draft.ledger.master_data.index = place.index;
+        draft.outdate_published_pages(&case);
     }
     if draft.ledger.level >= LOG_LEVEL {
         log::append_new_events(&case, &mut draft)?;

@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 
 use crate::amendment::Amendment;
 use crate::command::{Command, FormStep, Item, Proposal};
-use crate::complaint::ComplaintVerdict;
+use crate::complaint::{ComplaintVerdict, TEXTS_LEVEL};
 use crate::contest::Contest;
 use crate::earlier::{Contestant, EarlierResult};
 use crate::flag::RuleSet;
@@ -72,6 +72,13 @@ impl Recorder {
             } else {
                 self.entry(sample::ADMIN, [item(presentation(script)?)].into());
             }
+            return Some(());
+        }
+        if level >= TEXTS_LEVEL
+            && (0xb8..0xc0).contains(&choice)
+            && let Some(command) = steps::takedown(script, &self.world)
+        {
+            self.entry(sample::ADMIN, [item(command)].into());
             return Some(());
         }
         if level >= PHASES_LEVEL && (0xc0..0xd0).contains(&choice) {

@@ -17,6 +17,7 @@ use crate::form::Field;
 use crate::ids::{AccountId, AttachmentId, Fingerprint, LogTime, NodeId, RequestKey, SessionId};
 use crate::principal::Principal;
 use crate::region::{Level, RegionCode, StationCode};
+use crate::row::RowKey;
 use crate::sample::{self, World, password_hash, ppwp, signed_in, station_definition};
 use crate::station::{CountKind, StationKind, Submission};
 
@@ -153,6 +154,20 @@ fn touch_or_complaint(script: &mut Script<'_>, world: &World) -> Option<Command>
     let number = u32::from(script.byte()? % 16);
     let verdict = script.choose(&ComplaintVerdict::ALL)?;
     Some(FormStep::AnswerComplaint { number, verdict, text }.on(contest, station))
+}
+
+/// A release or withdrawal of something that is stored; `None` if there is nothing.
+pub(super) fn takedown(script: &mut Script<'_>, world: &World) -> Option<Command> {
+    let choice = script.byte()?;
+    let reason = || String::from("data pribadi");
+    let mut commands = Vec::new();
+    for key in world.model.rows().keys() {
+        if let RowKey::Complaint(contest, station, number) = *key {
+            commands.push(FormStep::ReleaseText { number }.on(contest, station));
+            commands.push(FormStep::WithdrawText { number, reason: reason() }.on(contest, station));
+        }
+    }
+    commands.into_iter().cycle().nth(choice.into())
 }
 
 /// Generates a second reading of a form. It is often a copy of the stored form, because random numbers would almost

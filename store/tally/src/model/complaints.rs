@@ -1,9 +1,10 @@
 //! Invariants of complaints.
 //!
 //! Invariant: a form's complaints are numbered from 1 without gaps. A form never exceeds the limit on total complaints
-//! or the limit on open complaints. The stored count of open complaints equals the number of unanswered ones.
+//! or the limit on open complaints. The stored count of open complaints equals the number of unanswered ones. A
+//! withdrawn text is empty.
 
-use crate::complaint::{COMPLAINTS_MAX, COMPLAINTS_OPEN_MAX, Complaints};
+use crate::complaint::{COMPLAINTS_MAX, COMPLAINTS_OPEN_MAX, Complaints, TextState};
 use crate::ids::ContestId;
 use crate::region::StationCode;
 use crate::row::{Row, RowKey};
@@ -32,7 +33,8 @@ pub(super) fn all_exist<S: Source>(
     for number in 1..=counts.all {
         let row = rows.row(&RowKey::Complaint(contest, station, number));
         let Some(Row::Complaint(complaint)) = row.as_deref() else { return false };
-        if !(1..=revision).contains(&complaint.revision) {
+        let keeps_withdrawn_text = complaint.text_state == TextState::Withdrawn && !complaint.text.is_empty();
+        if !(1..=revision).contains(&complaint.revision) || keeps_withdrawn_text {
             return false;
         }
         open += u32::from(complaint.answer.is_none());

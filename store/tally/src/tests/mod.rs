@@ -24,5 +24,6 @@ mod sms;
 mod spares;
 mod storage;
 mod strategies;
+mod takedown;
 mod work;
 mod world;
