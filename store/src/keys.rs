@@ -103,6 +103,7 @@ const REMOVED: u8 = 0x33;
 const CONFIRMERS: u8 = 0x34;
 const CONFIRMATION: u8 = 0x35;
 const FOLLOWERS: u8 = 0x36;
+const WITHDRAWN: u8 = 0x37;
 
 /// The length in bytes of the keys in a key family. `None` for user name keys, whose length varies.
 const fn length(family: u8) -> Option<usize> {
@@ -124,7 +125,7 @@ const fn length(family: u8) -> Option<usize> {
         CHANGE | CONFIRMERS => Some(1 + CODE + 2),
         CONFIRMATION => Some(1 + 16 + 2),
         REQUEST => Some(1 + CODE + 16),
-        ATTACHMENT => Some(1 + 32),
+        ATTACHMENT | WITHDRAWN => Some(1 + 32),
         _ => None,
     }
 }
@@ -249,6 +250,7 @@ pub(crate) fn row(key: &RowKey) -> Vec<u8> {
         RowKey::Storage => Key::of(STORAGE),
         RowKey::Sites => Key::of(SITES),
         RowKey::Followers => Key::of(FOLLOWERS),
+        RowKey::Withdrawn(id) => Key::of(WITHDRAWN).with(&id.0),
         RowKey::Organiser => Key::of(ORGANISER),
         RowKey::Profiles(contest) => Key::of(PROFILES).with(contest.bytes()),
         RowKey::PastRegion(code, closing) => Key::of(PAST_REGION).region(*code).with(&closing.to_be_bytes()),
@@ -348,6 +350,7 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
         STORAGE => RowKey::Storage,
         SITES => RowKey::Sites,
         FOLLOWERS => RowKey::Followers,
+        WITHDRAWN => RowKey::Withdrawn(AttachmentId(parts.take()?)),
         ORGANISER => RowKey::Organiser,
         PROFILES => RowKey::Profiles(parts.contest()?),
         PAST_REGION => RowKey::PastRegion(parts.region()?, u32::from_be_bytes(parts.take()?)),
@@ -435,6 +438,7 @@ mod tests {
             RowKey::Confirmers(1, 2),
             RowKey::Confirmation(ImportId([1; 8]), 1, 2),
             RowKey::Followers,
+            RowKey::Withdrawn(AttachmentId([3; 32])),
         ]
     }
 

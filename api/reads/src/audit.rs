@@ -150,6 +150,14 @@ fn describe(view: &dyn StateView, event: &AuditEvent) -> Result<EventDescription
             let details = complaint(contest, *number, &[("sha256", &hex(sha256)), ("reason", reason)]);
             ("text_withdrawn", Some(station.to_string()), details)
         }
+        AuditEvent::AttachmentWithdrawn { contest, station, attachment, reason } => {
+            let details = vec![
+                ("contest", contest.to_string()),
+                ("sha256", hex(&attachment.0)),
+                ("reason", reason.clone()),
+            ];
+            ("attachment_withdrawn", Some(station.to_string()), details)
+        }
         AuditEvent::Observed(observation) => {
             let details = vec![
                 ("address", address_text(observation.address)),

@@ -4,7 +4,7 @@ use api_contract::dto::amendments::Closure;
 use api_contract::dto::flags::{Flag, Subject, pointer};
 use api_contract::dto::form::Form;
 use api_contract::dto::results::Totals;
-use api_contract::dto::stations::{Attachment, HistoryEntry, StationPage, TallyPage};
+use api_contract::dto::stations::{Attachment, HistoryAttachment, HistoryEntry, StationPage, TallyPage};
 use api_contract::dto::text::{station_name, time};
 use tally::contest::Contest;
 use tally::ids::{AttachmentId, hex};
@@ -66,8 +66,8 @@ pub fn read_tally(
         form: tally.as_ref().map(|tally| Form::of(&tally.form, contest)),
         contestants,
         flags,
-        history: history(&events, contest),
-        attachments: attachments(photos(&events)),
+        history: history(view, &events, contest)?,
+        attachments: attachments(linked(view, photos(&events))?),
         certified_level: tally
             .as_ref()
             .and_then(|tally| tally.certified)
@@ -96,7 +96,11 @@ pub fn name_accounts(
 }
 
 /// The history of a form. If an event carries no form, its entry shows the form that was current at the time.
-fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
+fn history(
+    view: &dyn StateView,
+    events: &[Event],
+    contest: &Contest,
+) -> Result<Vec<HistoryEntry>, ReadError> {
     let mut form = None;
     let mut entries = Vec::with_capacity(events.len());
     for event in events {
@@ -113,6 +117,7 @@ fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
             form: form.clone(),
             digest: hex(&event.digest.0),
             index: event.index,
+            attachments: linked(view, &event.attachments)?,
             count_kind: (event.count_kind != CountKind::Regular).then(|| event.count_kind.name().to_owned()),
             reading: event.reading.as_ref().map(|reading| Form::of(reading, contest)),
             differences: event.differences.iter().map(|field| pointer(*field, contest)).collect(),
@@ -125,14 +130,22 @@ fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
             since.for_each(|entry| entry.undone = entry.import.is_some());
         }
     }
-    entries
+    Ok(entries)
 }
 
-fn attachments(photos: &[AttachmentId]) -> Vec<Attachment> {
-    let named = photos.iter().map(|attachment| {
-        let sha256 = hex(&attachment.0);
-        let url = format!("/api/v1/attachments/{sha256}");
-        Attachment { sha256, media_type: None, size: None, page: None, url }
+/// The hash of each photo, with its path unless it is withdrawn. Every outlet links to photos through this function.
+pub fn linked(view: &dyn StateView, photos: &[AttachmentId]) -> Result<Vec<HistoryAttachment>, ReadError> {
+    let link = |id: &AttachmentId| {
+        let sha256 = hex(&id.0);
+        let url = (!view.is_withdrawn(*id)?).then(|| format!("/api/v1/attachments/{sha256}"));
+        Ok(HistoryAttachment { sha256, url })
+    };
+    photos.iter().map(link).collect()
+}
+
+fn attachments(photos: Vec<HistoryAttachment>) -> Vec<Attachment> {
+    let served = photos.into_iter().filter_map(|HistoryAttachment { sha256, url }| {
+        Some(Attachment { sha256, media_type: None, size: None, page: None, url: url? })
     });
-    named.collect()
+    served.collect()
 }

@@ -1,15 +1,17 @@
-//! Photos and scans of forms: upload, download, virus rescan, and the choice of storage.
+//! Photos and scans of forms: upload, download, withdrawal, virus rescan, and the choice of storage.
 //!
-//! Invariant: an attachment is served only if an accepted form refers to it and no virus scan found it infected.
-//! Browsers never render it as a page of this site.
+//! Invariant: an attachment is served only if an accepted form refers to it, it is not withdrawn, and no virus scan
+//! found it infected. Browsers never render it as a page of this site.
 
 use std::sync::Arc;
 
 use api_contract::dto::attachments::Uploaded;
 use api_contract::dto::stations::Attachment;
+use api_contract::dto::steps::WithdrawalBody;
 use api_contract::dto::storage::StorageBody;
 use api_contract::dto::text::parse_hex;
 use api_contract::error::{Code, Problem};
+use api_contract::limits::JSON_BYTES_MAX;
 use api_contract::media::extension;
 use api_desk::intake::{self, UploadHeaders};
 use api_http::address::ClientAddress;
@@ -23,11 +25,13 @@ use axum::http::header::{
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use tally::account::Role;
+use tally::command::{Command, Item};
 use tally::ids::{AttachmentId, hex};
 
-use super::bodies::json_body;
+use super::bodies::{json_body, read_write};
 use super::params::Params;
-use super::{HandlerState, ViewStamp, downloads, json};
+use super::responses::no_content;
+use super::{HandlerState, ViewStamp, downloads, json, precheck};
 use crate::auth::Caller;
 
 /// Whether a role may upload photos. True for roles that can report, review or certify forms.
@@ -59,11 +63,25 @@ pub(super) async fn upload(
     json(StatusCode::CREATED, &uploaded)
 }
 
+pub(super) async fn withdraw(
+    State(state): State<HandlerState>,
+    Extension(caller): Extension<Caller>,
+    Path(sha256): Path<String>,
+    request: Request,
+) -> Result<Response, Problem> {
+    precheck::role(&state, &caller, Role::withdraws_attachments).await?;
+    let (identity, body) = read_write(request, JSON_BYTES_MAX).await?;
+    let reason = WithdrawalBody::parse(&body)?;
+    let attachment = parse_hex::<32>(&sha256).map(AttachmentId).ok_or_else(absent)?;
+    let item = Item { request: Some(identity), command: Command::WithdrawAttachment { attachment, reason } };
+    no_content(&state.submit_one(caller.principal(), item).await?)
+}
+
 fn absent() -> Problem {
     Problem::with_detail(Code::NotFound, texts::attachment_not_found())
 }
 
-fn withdrawn() -> Problem {
+fn infected() -> Problem {
     Problem::with_detail(Code::Gone, texts::attachment_withdrawn())
 }
 
@@ -89,12 +107,12 @@ pub(super) async fn download(
 ) -> Result<Response, Problem> {
     let id = parse_hex::<32>(&sha256).map(AttachmentId).ok_or_else(absent)?;
     let view = state.view(params.read_options()?).await?;
-    let named = view.attachment(id)?.is_some();
+    if view.attachment(id)?.is_none() {
+        let gone = || Problem::with_detail(Code::Gone, texts::attachment_taken_down());
+        return Err(if view.is_withdrawn(id)? { gone() } else { absent() });
+    }
     let pinned = ViewStamp::of(view.as_ref());
     drop(view);
-    if !named {
-        return Err(absent());
-    }
     let place = state.downloads().take(address)?;
     let wants_picture =
         request_headers.get(ACCEPT).is_some_and(|kinds| kinds.as_bytes().starts_with(b"image/"));
@@ -109,7 +127,7 @@ pub(super) async fn download(
         opened => opened?,
     };
     if info.scan.as_ref().is_some_and(|scan| !scan.is_clean()) {
-        return Err(withdrawn());
+        return Err(infected());
     }
     let mut response = Response::new(downloads::body(Arc::from(content), place));
     headers(response.headers_mut(), &info);

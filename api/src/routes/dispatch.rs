@@ -100,6 +100,7 @@ fn officer(call: OfficerCall, method: MethodFilter, listener: Listener) -> Handl
         Call::ApproveCorrection => on(method, steps::approve),
         Call::ReviewTally => on(method, steps::review),
         Call::UploadAttachment => on(method, attachments::upload),
+        Call::WithdrawAttachment => on(method, attachments::withdraw),
         Call::GetRequest => on(method, requests::find),
         Call::ListImportedForms => on(method, imports::list),
         Call::UndoImport => on(method, imports::undo),

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use tower::ServiceExt as _;
 
 use super::attachment_store::BAD;
-use super::world::{Reply, STATION, World, download, form, raw, refused, tally};
+use super::world::{Reply, STATION, World, column, download, form, raw, refused, tally};
 
 const UPLOAD: &str = "/api/v1/attachments";
 
@@ -75,6 +75,42 @@ async fn attachment_is_served_only_when_referenced_by_a_form() {
     let page = world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await;
     assert_eq!(page.body["attachments"][0]["media_type"], "image/jpeg", "{page:?}");
     assert_eq!(page.body["attachments"][0]["size"], reply.body["size"]);
+}
+
+#[tokio::test]
+async fn replaced_photo_is_linked_in_the_history_until_it_is_withdrawn() {
+    let (world, token) = World::with_officer().await;
+    let send = async |shade| upload(&world, &token, "image/jpeg", image_as(ImageFormat::Jpeg, shade)).await;
+    let (wrong, right) = (send(7).await.body["sha256"].take(), send(200).await.body["sha256"].take());
+    let correct = async |revision, photos: Value| {
+        let mut body = tally(&form());
+        (body["attachments"], body["reason"]) = (photos, json!("salah foto"));
+        assert_eq!(world.put(&token, STATION, revision, &body).await.status, 200);
+    };
+    report(&world, &token, &wrong).await;
+    correct(1, json!([right])).await;
+    let (hash, html) = (wrong.as_str().unwrap(), format!("/tps/{STATION}/ppwp"));
+    let (path, data) = (format!("{UPLOAD}/{hash}"), format!("/api/v1/stations/{STATION}/ppwp"));
+    let page = world.get(&html).await.text;
+    assert!(page.contains("Foto diganti.") && page.contains(&format!("href=\"{path}\"")), "{page}");
+    assert_eq!(
+        world.get(&data).await.body["history"][0]["attachments"],
+        json!([{"sha256": hash, "url": path}])
+    );
+
+    let (admin, reason) = (world.token("admin").await, json!({"reason": "foto KTP"}));
+    let withdrawn = world.write(&admin, "POST", &format!("{path}/withdrawal"), Some(&reason)).await;
+    assert_eq!(withdrawn.status, 204, "{withdrawn:?}");
+    refused(&send(7).await, 422, "invalid-form");
+    correct(2, json!([wrong, right])).await;
+    refused(&world.get(&path).await, 410, "gone");
+    let sirekap = format!("/pemilu/hhcw/ppwp/31/3175/317509/3175091001/{STATION}.json");
+    for (outlet, has_hash) in [(&html, true), (&data, true), (&sirekap, false)] {
+        let text = world.get(outlet).await.text;
+        assert!(text.contains(right.as_str().unwrap()) && !text.contains(&path), "{outlet}: {text}");
+        assert_eq!(text.contains(hash), has_hash, "{outlet}");
+    }
+    assert_eq!(column(&world.get(&data).await.body["attachments"], "sha256"), [&right]);
 }
 
 #[tokio::test]

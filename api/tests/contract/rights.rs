@@ -117,6 +117,10 @@ fn writes() -> Vec<RightsCase> {
         scoped(post("/api/v1/batches", json!({"items": [item]}))),
         RightsCase { headers: &[("content-type", "image/jpeg")], ..post("/api/v1/attachments", json!({})) },
         read("/api/v1/attachments/0000000000000000000000000000000000000000000000000000000000000000"),
+        post(
+            "/api/v1/attachments/0000000000000000000000000000000000000000000000000000000000000000/withdrawal",
+            json!({"reason": "uji"}),
+        ),
         post("/api/v1/me/password", json!({"current": "salah", "password": "kata sandi baru"})),
         post("/api/v1/me/totp", json!({})),
         write("PUT", "/api/v1/me/totp", json!({"totp": "0"})),

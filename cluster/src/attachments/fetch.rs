@@ -84,6 +84,9 @@ impl<E: Engine> Attachments<E> {
         first: Option<NodeId>,
         priority: Priority,
     ) -> Result<super::PendingFetch, AttachmentFailure> {
+        if self.is_withdrawn(id) {
+            return Err(AttachmentFailure::Unknown);
+        }
         let mut pending = self.pending.lock();
         if let Some(pending_fetch) = pending.get(&id) {
             return Ok(pending_fetch.clone());

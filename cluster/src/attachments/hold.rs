@@ -1,7 +1,8 @@
 //! Replicates attachments to a majority and records which nodes store them. This happens before a command references
 //! the attachments.
 //!
-//! Invariant: a node counts as a holder only if it has just confirmed that it stores the whole attachment durably.
+//! Invariant: a node counts as a holder only if it has just confirmed that it stores the whole attachment durably. A
+//! withdrawn attachment needs no copy and counts as held, so that a form that names it again keeps its numbers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -159,10 +160,9 @@ impl<E: Engine> Attachments<E> {
             tracing::warn!(%error, "stored attachments could not be checked");
             vec![false; ids.len()]
         });
-        let fetched = ids
-            .into_iter()
-            .zip(here)
-            .map(|(id, here)| async move { here || self.fetch(id, from, deadline).await.is_ok() });
+        let fetched = ids.into_iter().zip(here).map(|(id, here)| async move {
+            here || self.is_withdrawn(id) || self.fetch(id, from, deadline).await.is_ok()
+        });
         futures_util::future::join_all(fetched).await
     }
 

@@ -162,17 +162,25 @@ impl<E: Engine> Attachments<E> {
         }
     }
 
-    /// Opens an attachment after verifying its hash.
+    /// Opens an attachment after verifying its hash. A withdrawn one is unknown.
     pub(crate) async fn open(
         self: &Arc<Self>,
         id: AttachmentId,
         deadline: Duration,
     ) -> Result<AttachmentFileReader<E::Disk>, AttachmentFailure> {
+        if self.is_withdrawn(id) {
+            return Err(AttachmentFailure::Unknown);
+        }
         if let Some(reader) = self.open_here(id).await? {
             return Ok(reader);
         }
         self.fetch(id, None, runtime::now() + deadline).await?;
         self.open_here(id).await?.ok_or(AttachmentFailure::Unknown)
+    }
+
+    /// False if the state is unreadable; the readiness check reports that error.
+    fn is_withdrawn(&self, id: AttachmentId) -> bool {
+        self.node.machine().view().is_withdrawn(id).unwrap_or(false)
     }
 
     /// Opens the local copy if it is intact. Quarantines a damaged copy.

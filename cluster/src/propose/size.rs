@@ -117,7 +117,7 @@ pub(super) fn weight(item: &Item) -> usize {
         }
         Command::ExpireSessions(sessions) => 16 * sessions.len(),
         Command::Observe(seen) => seen.iter().map(|observation| observation.username.len() + 32).sum(),
-        Command::Amend { reason, .. } => reason.len(),
+        Command::Amend { reason, .. } | Command::WithdrawAttachment { reason, .. } => reason.len(),
         Command::OnForm { step, .. } => step_bytes(step),
     };
     variable + FIXED

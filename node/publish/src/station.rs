@@ -94,7 +94,10 @@ impl Walk<'_, '_> {
         {
             self.unsettled.insert(village);
         }
-        let named = page.attachments.into_iter().map(|attachment| attachment.sha256);
+        // The history links to replaced photos. Nodes of 0.5.0 name only the current ones, in `attachments`.
+        let earlier = page.history.into_iter().flat_map(|event| event.attachments);
+        let earlier = earlier.filter(|photo| photo.url.is_some()).map(|photo| photo.sha256);
+        let named = page.attachments.into_iter().map(|attachment| attachment.sha256).chain(earlier);
         for sha256 in named.filter(|sha256| self.plan.attachments && !Attachment::is_in(self.draft, sha256)) {
             self.attachments.insert(sha256, form.metadata.index);
         }

@@ -91,7 +91,9 @@ impl AttachmentStore {
         id: AttachmentId,
     ) -> Result<Option<Result<(), ProposeError>>, BucketError> {
         let began = Instant::now();
-        if self.state.lock().confirmed.has(choice, id, self.keep_unnamed / 4) {
+        // A withdrawn attachment needs no copy, and must not get one.
+        let is_withdrawn = self.cluster.view().is_withdrawn(id).map_err(unavailable)?;
+        if is_withdrawn || self.state.lock().confirmed.has(choice, id, self.keep_unnamed / 4) {
             return Ok(Some(Ok(())));
         }
         if !choice.storage.writes_to_bucket() {

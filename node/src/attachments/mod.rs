@@ -1,8 +1,8 @@
 //! Stores attachments either on the nodes, where `cluster` replicates them, or in a bucket. The cluster chooses which.
 //!
-//! Invariant: a copy is removed in two cases only. Either another copy is known to be intact, or no form has referenced
-//! the attachment for twice `bucket.keep_unnamed_s`. A read checks every place that an attachment may have been moved
-//! to, including by the scrub.
+//! Invariant: a copy is removed in three cases only: another copy is known to be intact, the attachment is withdrawn, or
+//! no form has referenced it for twice `bucket.keep_unnamed_s`. A read checks every place that an attachment may have
+//! been moved to, including by the scrub.
 
 mod choice;
 mod clones;
@@ -13,6 +13,7 @@ mod key;
 mod moving;
 mod ownership;
 mod port;
+mod purge;
 mod scrub;
 
 use std::sync::Arc;
@@ -89,8 +90,7 @@ struct BucketState {
 }
 
 impl AttachmentStore {
-    /// Starts the background tasks on `runtime` if a bucket is configured. An unusable bucket is logged, and the node
-    /// still starts.
+    /// Starts the background tasks on `runtime`. An unusable bucket is logged, and the node still starts.
     pub fn start(
         cluster: Cluster<RocksEngine>,
         scratch: Arc<dyn Scratch>,
@@ -117,6 +117,7 @@ impl AttachmentStore {
             holds: Semaphore::new(HOLDS_MAX),
             state: Mutex::default(),
         });
+        runtime.spawn(api_http::supervise("photo purge", Arc::clone(&store), Self::run_purges));
         if !settings.url.is_empty() {
             runtime.spawn(api_http::supervise("bucket watch", Arc::clone(&store), Self::watch_bucket));
             runtime.spawn(api_http::supervise("photo moves", Arc::clone(&store), Self::run_moves));

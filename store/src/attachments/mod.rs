@@ -207,6 +207,13 @@ impl<F: Disk> AttachmentFiles<F> {
         self.remove_checked(id, None)
     }
 
+    /// Like [`Self::remove`], and also removes a quarantined copy.
+    pub fn purge(&self, id: AttachmentId) -> Result<bool, StoreError> {
+        let existed = self.remove(id)?;
+        write::remove_quarantined(self, id);
+        Ok(existed)
+    }
+
     /// Removes an attachment, unless its last upload or renewal was at `since` or later. The check and the removal are
     /// one atomic step, so a renewal is never lost.
     pub fn remove_unwanted(&self, id: AttachmentId, since: LogTime) -> Result<bool, StoreError> {

@@ -134,8 +134,8 @@ impl<F: Disk> AttachmentWriter<F> {
     }
 }
 
-/// Removes the quarantined copy once an intact one has arrived.
-fn remove_quarantined<F: Disk>(attachment_files: &AttachmentFiles<F>, id: AttachmentId) {
+/// Removes the quarantined copy, if there is one.
+pub(super) fn remove_quarantined<F: Disk>(attachment_files: &AttachmentFiles<F>, id: AttachmentId) {
     let files = &attachment_files.shared.files;
     let path = quarantine_path(id);
     if attachment_files.quarantined_count() > 0

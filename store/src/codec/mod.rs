@@ -81,7 +81,7 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Tally(row) | Row::SetAside(row) => seal(Format::RowV1, &v1::TallyV1::of(row)),
         Row::Event(row) => seal_extended::<_, _, Option<v1::ImportMarkV1>>(v1::EventV1::of(row), &row.import),
         Row::Aggregate(row) => seal(Format::RowV1, &v1::AggregateV1::of(row)),
-        Row::Change(row) | Row::Attachment(row) | Row::Confirmation(row) => {
+        Row::Change(row) | Row::Attachment(row) | Row::Confirmation(row) | Row::Withdrawn(row) => {
             seal(Format::RowV1, &v1::ChangeV1::of(row))
         }
         Row::Request(row) => seal(Format::RowV1, &v1::RequestRecordV1::of(row)),
@@ -179,6 +179,7 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
         RowKey::PastStation(..) => Row::PastStation(row_v1::<Option<v1::PastStationV1>, _>(bytes)?),
         RowKey::Confirmers(..) => Row::Confirmers(row_v1::<Vec<[u8; 8]>, _>(bytes)?),
         RowKey::Confirmation(..) => Row::Confirmation(row_v1::<v1::ChangeV1, _>(bytes)?),
+        RowKey::Withdrawn(_) => Row::Withdrawn(row_v1::<v1::ChangeV1, _>(bytes)?),
         RowKey::Removed(_) => Row::Removed(row_v1::<v1::RemovedFormV1, RemovedForm>(bytes)?.into()),
         RowKey::Node(_) => Row::Node(row_v1::<v1::NodeReleaseV1, _>(bytes)?),
         RowKey::Complaint(..) => {

@@ -64,6 +64,7 @@ impl FindingsByKind {
             | RowKey::Station(_)
             | RowKey::Contest(_)
             | RowKey::Attachment(_)
+            | RowKey::Withdrawn(_)
             | RowKey::Audit(..)
             | RowKey::Epoch(_)
             | RowKey::Resent(_)

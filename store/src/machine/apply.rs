@@ -274,7 +274,9 @@ impl<E: Engine> Machine<E> {
         }
         for (key, slot) in round.changed() {
             dirty.add(key);
-            attachments.add(key);
+            if slot.row.is_some() {
+                attachments.add(key);
+            }
             next.lookup.change(key, slot, next.index());
         }
         self.shared.state.store(Arc::new(next));

@@ -57,6 +57,7 @@ impl DirtyRegions {
             | RowKey::EarlierResult(..)
             | RowKey::Organiser
             | RowKey::Profiles(_)
+            | RowKey::Withdrawn(_)
             | RowKey::Amendment(..) => *self = Self::ALL,
             // Changes to form and event rows mark no region as dirty. Each such change is applied together with a
             // change to the region's `Aggregate` row (at least to its version), which marks the region.

@@ -68,6 +68,7 @@ pub(crate) fn bucket_of(key: &RowKey) -> usize {
         | RowKey::Node(_) => 0,
         RowKey::Change(..)
         | RowKey::Attachment(_)
+        | RowKey::Withdrawn(_)
         | RowKey::Audit(..)
         | RowKey::Amendment(..)
         | RowKey::Removed(_)

@@ -140,7 +140,8 @@ impl<D: Disk> Survivor<D> {
         self.replay(self.report.last.index, |round| {
             has_moved |= round.iter().any(moves_attachments);
             for id in round.iter().flat_map(attachments_of).filter(|id| is_lost(*id, holders)) {
-                if rows.get(&keys::row(&RowKey::Attachment(id)))?.is_none() {
+                let has = |key| rows.get(&keys::row(&key)).map(|row| row.is_some());
+                if !has(RowKey::Attachment(id))? && !has(RowKey::Withdrawn(id))? {
                     only_in_log.insert(id);
                 }
             }

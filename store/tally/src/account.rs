@@ -109,6 +109,11 @@ impl Role {
         matches!(self, Self::SuperAdmin)
     }
 
+    /// Whether the role may withdraw a photo. That deletes evidence, so officers and certifiers, who write forms, may not.
+    pub const fn withdraws_attachments(self) -> bool {
+        matches!(self, Self::SuperAdmin | Self::Admin)
+    }
+
     /// Whether the role may answer complaints, and release or withdraw their texts.
     pub const fn answers(self) -> bool {
         matches!(self, Self::SuperAdmin | Self::Admin | Self::Certifier | Self::Reviewer)

@@ -4,6 +4,8 @@ use alloc::string::String;
 
 use crate::ids::{AttachmentId, LogTime, parse_hex};
 
+/// From this feature level on, an attachment can be withdrawn.
+pub const WITHDRAWAL_LEVEL: u32 = 11;
 /// Age in milliseconds (48 hours) at which an unreferenced attachment is removed. The current time is taken from the
 /// leader's timestamps in the log.
 pub const ATTACHMENT_UNNAMED_MS: u64 = 48 * 60 * 60 * 1000;

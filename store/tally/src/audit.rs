@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use crate::account::{Role, Scope};
 use crate::amendment::{Subject, ValueChange};
 use crate::complaint::{ComplaintKind, ComplaintVerdict};
-use crate::ids::{AccountId, ContestId, LogTime, NodeId};
+use crate::ids::{AccountId, AttachmentId, ContestId, LogTime, NodeId};
 use crate::principal::Principal;
 use crate::region::StationCode;
 use crate::storage::Storage;
@@ -223,6 +223,13 @@ pub enum AuditEvent {
         number: u32,
         /// The hash of the text.
         sha256: [u8; 32],
+        reason: String,
+    },
+    /// An attachment was withdrawn. `contest` and `station` name the first form that referenced it.
+    AttachmentWithdrawn {
+        contest: ContestId,
+        station: StationCode,
+        attachment: AttachmentId,
         reason: String,
     },
 }

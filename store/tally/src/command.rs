@@ -213,6 +213,11 @@ pub enum Command {
         amendment: Amendment,
         reason: String,
     },
+    /// Takes an attachment off the site, and has the nodes delete it. Requires feature level 11.
+    WithdrawAttachment {
+        attachment: AttachmentId,
+        reason: String,
+    },
     /// Acts on the transparency log. Requires feature level 7.
     Log(LogCommand),
     /// Acts on the form of one station in one contest.

@@ -120,6 +120,8 @@ pub enum Refusal {
     /// The complainant wrote no text, or it is withdrawn.
     ComplaintWithoutText,
     InvalidComplaint(ComplaintProblem),
+    /// No accepted form references the attachment.
+    AttachmentUnknown,
     /// The command conflicts with the master data or with a rehearsal.
     Obstructed(Obstacle),
 }
@@ -175,9 +177,11 @@ impl Refusal {
         match self {
             Self::Unauthenticated => "unauthenticated",
             Self::Forbidden | Self::SamePerson => "forbidden",
-            Self::StationUnknown | Self::ContestUnknown | Self::ContestNotHeld | Self::ComplaintUnknown => {
-                "not-found"
-            }
+            Self::StationUnknown
+            | Self::ContestUnknown
+            | Self::ContestNotHeld
+            | Self::ComplaintUnknown
+            | Self::AttachmentUnknown => "not-found",
             Self::IdempotencyMismatch => "idempotency-mismatch",
             Self::StaleRevision { .. } => "stale-revision",
             Self::Obstructed(Obstacle::CountOpening) => "overloaded",

@@ -106,6 +106,8 @@ pub enum RowKey {
     Confirmation(ImportId, u64, u16),
     /// The continuous backups that the cluster expects.
     Followers,
+    /// An attachment that was withdrawn. It has no `Attachment` row.
+    Withdrawn(AttachmentId),
 }
 
 /// A map of rows. It iterates in insertion order, so results do not depend on the hasher. A sorted map is too slow: it
@@ -163,6 +165,8 @@ pub enum Row {
     Removed(Box<RemovedForm>),
     Confirmers(Vec<ImportId>),
     Confirmation(Change),
+    /// The first event that referenced the attachment. The end of a rehearsal may have removed that event.
+    Withdrawn(Change),
 }
 
 /// The release that a node runs, recorded when it first started with that release.

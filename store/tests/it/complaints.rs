@@ -10,12 +10,12 @@ use tally::complaint::{
     TextState,
 };
 use tally::form::Field;
-use tally::ids::{AccountId, LogTime, NodeId};
+use tally::ids::{AccountId, AttachmentId, LogTime, NodeId};
 use tally::outcome::{Answer, ComplaintProblem, Outcome, Refusal};
 use tally::query::ComplaintPosition;
 use tally::query::StateQueries as _;
 use tally::region::RegionCode;
-use tally::row::{Row, RowKey};
+use tally::row::{Change, Row, RowKey};
 
 use crate::fixture::{apply, founding, memory, ppwp, proposal, reports, rocks, station};
 use crate::golden::golden_values;
@@ -109,6 +109,34 @@ fn complaints_match_golden_bytes() {
     let proposals =
         [by_the_public(9, complain(0)), proposal(9, vec![Item { request: None, command: answer(0) }])];
     golden_values("complaints-v1", &proposals, &answers(), &rows());
+}
+
+#[test]
+fn releases_and_withdrawals_match_golden_bytes() {
+    let (contest, station, attachment) = (ppwp(), station(0), AttachmentId([7; 32]));
+    let reason = || "memuat NIK".to_owned();
+    let commands = [
+        FormStep::ReleaseText { number: 1 }.on(contest, station),
+        FormStep::WithdrawText { number: 1, reason: reason() }.on(contest, station),
+        Command::WithdrawAttachment { attachment, reason: reason() },
+    ];
+    let proposals = [proposal(9, commands.map(|command| Item { request: None, command }).into())];
+    let answers = [Refusal::ComplaintWithoutText, Refusal::AttachmentUnknown]
+        .map(|refusal| Answer { outcome: Outcome::Refused(refusal), replay: false });
+    let events = [
+        AuditEvent::TextReleased { contest, station, number: 1 },
+        AuditEvent::TextWithdrawn { contest, station, number: 1, sha256: [8; 32], reason: reason() },
+        AuditEvent::AttachmentWithdrawn { contest, station, attachment, reason: reason() },
+    ];
+    let record = |event| Row::Audit(AuditRecord { at: LogTime(5), actor: Actor::Operator, event });
+    let mut rows = Vec::from(events.map(|event| (RowKey::Audit(300, 0, 0), record(event))));
+    let Row::Complaint(unreleased) = complaint(None) else { unreachable!() };
+    for text_state in [TextState::Released, TextState::Withdrawn] {
+        let row = Row::Complaint(Complaint { text_state, ..unreleased.clone() });
+        rows.push((RowKey::Complaint(contest, station, 1), row));
+    }
+    rows.push((RowKey::Withdrawn(attachment), Row::Withdrawn(Change { contest, station, event: 1 })));
+    golden_values("takedown-v1", &proposals, &answers, &rows);
 }
 
 /// Stations 0, 1 and 2 are in three different villages. Stations 0 and 1 each have an open complaint; station 2 has an

@@ -126,6 +126,10 @@ catalog! {
     attachment_withdrawn():
         "Lampiran ini ditarik: pemindai menemukan isi berbahaya di dalamnya. Formulirnya tetap berlaku.",
         "This attachment is withdrawn: the scanner found malware in it. The form still counts.";
+    attachment_taken_down(): "Lampiran ini ditarik oleh penyelenggara. Formulirnya tetap berlaku.",
+        "The organiser has withdrawn this attachment. The form still counts.";
+    upload_taken_down(): "Foto ini sudah ditarik oleh penyelenggara; kirim foto lain dari formulirnya.",
+        "The organiser has withdrawn this photo; send another photo of the form.";
     attachment_lost(): "Lampiran ini hilang: tidak ada simpul yang memilikinya. Formulirnya tetap berlaku.",
         "This attachment is lost: no node has it. The form still counts.";
     attachment_not_held(): "Lampiran belum tersimpan di cukup banyak server. Ulangi dengan kunci yang sama.",

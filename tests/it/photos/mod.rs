@@ -17,6 +17,7 @@ mod later;
 mod moving;
 mod releases;
 mod shared;
+mod withdrawal;
 
 use std::path::{Path, PathBuf};
 

@@ -24,7 +24,7 @@ const MOMENT: [&str; 4] = ["as_of", "index", "next_poll_ms", "version"];
 /// Fields whose values come from the photo files. Backups do not contain those files.
 const PHOTO: [&str; 2] = ["media_type", "size"];
 /// Fields that later releases added to responses.
-const ADDED: [&str; 10] = [
+const ADDED: [&str; 11] = [
     "counted",
     "counted_basis_points",
     "votes_on_forms",
@@ -35,6 +35,7 @@ const ADDED: [&str; 10] = [
     "notices",
     "contestants",
     "text_state",
+    "attachments",
 ];
 
 #[tokio::test]

@@ -116,6 +116,7 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
         | Refusal::ComplaintUnknown
         | Refusal::ComplaintAnswered
         | Refusal::ComplaintWithoutText
+        | Refusal::AttachmentUnknown
         | Refusal::InvalidComplaint(_) => {}
     }
     problem

@@ -65,7 +65,7 @@ pub struct TallyPage {
     pub flags: Vec<Flag>,
     /// Its events, oldest first.
     pub history: Vec<HistoryEntry>,
-    /// The latest photos, from this revision or an earlier one.
+    /// The latest photos, from this revision or an earlier one. Withdrawn photos are only in `history`.
     pub attachments: Vec<Attachment>,
     /// The highest level at which the form is certified: `district`, `regency`, `province` or `nation`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -122,6 +122,9 @@ pub struct HistoryEntry {
     pub digest: String,
     /// Log index of the event.
     pub index: u64,
+    /// The photos that this event names. They replace the earlier ones.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub attachments: Vec<HistoryAttachment>,
     /// Kind of an irregular count, such as `recount` or `revote`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<sets::EventCountKind>)]
@@ -143,6 +146,16 @@ pub struct HistoryEntry {
     /// Together they leave the form as it was. An absent field means false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub undone: bool,
+}
+
+/// A photo in a form's history.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct HistoryAttachment {
+    /// SHA-256, hexadecimal.
+    pub sha256: String,
+    /// Download URL; null if the photo is withdrawn.
+    #[schema(required)]
+    pub url: Option<String>,
 }
 
 /// A photo of a form.

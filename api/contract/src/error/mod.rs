@@ -218,6 +218,7 @@ impl Problem {
             Refusal::ComplaintUnknown => problem.explain(texts::complaint_unknown()),
             Refusal::ComplaintAnswered => problem.explain(texts::complaint_answered()),
             Refusal::ComplaintWithoutText => problem.explain(texts::complaint_without_text()),
+            Refusal::AttachmentUnknown => problem.explain(texts::attachment_not_found()),
             Refusal::InvalidComplaint(wrong) => problem.extra.errors = Some(vec![complaint_error(*wrong)]),
             Refusal::Obstructed(obstacle) => problem.explain(obstacle::obstacle_message(*obstacle)),
             Refusal::ComplaintsFull

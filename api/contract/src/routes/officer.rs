@@ -109,6 +109,10 @@ routes! {
             "Upload a photo or scan | Unggah foto atau pindaian",
             "Send the file as it is, with its Content-Type or application/octet-stream. Name the returned sha256 in \
              the form.";
+        WithdrawAttachment: Post "/api/v1/attachments/{sha256}/withdrawal", TOKEN, [KEY],
+            body::<WithdrawalBody>(examples::WITHDRAWAL) => [status(204)],
+            "Withdraw a photo or scan | Tarik foto atau pindaian",
+            "Deletes the file permanently. Its hash stays in the form's history. For admins.";
         GetRequest: Get "/api/v1/requests/{key}", TOKEN, [FRESHNESS, OF_ACCOUNT] => [page::<RequestFound>()],
             "Outcome of a request | Jawaban atas satu permintaan",
             "The stored outcome for an Idempotency-Key. 404 if the key is unknown.";

@@ -1,7 +1,7 @@
 //! Indonesian labels for the events, actors and details of the audit log. An unknown name is shown untranslated.
 
 /// The API name of each audit event, with its Indonesian label.
-pub(super) const EVENTS: [(&str, &str); 35] = [
+pub(super) const EVENTS: [(&str, &str); 36] = [
     ("signed_in", "Masuk"),
     ("signed_out", "Keluar"),
     ("sign_in_failed", "Gagal masuk"),
@@ -17,6 +17,7 @@ pub(super) const EVENTS: [(&str, &str); 35] = [
     ("complaint_answered", "Laporan warga dijawab"),
     ("text_released", "Keterangan pelapor ditampilkan"),
     ("text_withdrawn", "Keterangan pelapor ditarik"),
+    ("attachment_withdrawn", "Foto ditarik"),
     ("regions_defined", "Wilayah dimuat"),
     ("stations_defined", "TPS dimuat"),
     ("contest_defined", "Pemilihan dimuat"),

@@ -27,7 +27,7 @@ use super::state::BackOffice;
 use super::steps::Rights;
 use super::urls::escaped;
 use super::visitor::Visitor;
-use super::{paper, shown};
+use super::{paper, shown, withdrawal};
 
 /// Maximum number of history events shown. The API has the older ones.
 const HISTORY_MAX: usize = 50;
@@ -78,6 +78,7 @@ pub(super) async fn page(
         });
     }
     sections.push(Section::new("Riwayat", vec![Block::Table(history(&visitor, &contest, &tally))]));
+    sections.extend(withdrawal::photo_section(&visitor, &tally));
     Ok(frame.page(sections))
 }
 

@@ -78,6 +78,7 @@ pub fn router(
         .route("/meja/formulir/{contest}/{station}/berikut", get(reading::next))
         .route("/meja/formulir/{contest}/{station}/ulang", get(new_count::page).post(new_count::send))
         .route("/meja/formulir/{contest}/{station}/koreksi", get(new_count::page).post(new_count::send))
+        .route("/meja/formulir/{contest}/{station}/tarik", post(withdrawal::photo))
         .route("/meja/lampiran/{sha256}", get(form::attachment))
         .route("/meja/sahkan", get(certify::page).post(certify::send))
         .route("/meja/laporan", get(complaints::list))

@@ -30,6 +30,7 @@ use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use bytes::Bytes;
 use content::{Fault, SNIFFED_BYTES, clean, measure, sniff};
 use decoder::Decoders;
+use sha2::{Digest as _, Sha256};
 use slots::UploadSlots;
 use tally::ids::{AccountId, AttachmentId};
 use tally::organiser::Image;
@@ -116,10 +117,15 @@ pub async fn receive(
     let scan = virus_scan::scan(ports, file.as_ref()).await?;
     let matches = |found: &MediaType| announced.media_type.is_none_or(|announced| announced == *found);
     let media_type = found.filter(matches).ok_or_else(wrong_type)?;
-    let cleaned =
-        check_whole_file(intake, file.as_ref(), size, memory, move |bytes| clean(media_type, bytes));
+    let cleaned = check_whole_file(intake, file.as_ref(), size, memory, move |bytes| {
+        let (media_type, bytes) = clean(media_type, bytes)?;
+        Ok::<_, Fault>((media_type, AttachmentId(Sha256::digest(&bytes).into()), bytes))
+    });
     let (cleaned, mut reserved) = cleaned.await?;
-    let (media_type, bytes) = cleaned.map_err(|fault| fault.problem())?;
+    let (media_type, id, bytes) = cleaned.map_err(|fault| fault.problem())?;
+    if ports.queries.local()?.is_withdrawn(id)? {
+        return Err(Problem::invalid_form("", texts::upload_taken_down()));
+    }
     // The file stays within the decoders' memory while it waits for a slow disk or store.
     let _kept = reserved.split(bytes.len().min(reserved.num_permits()));
     drop((reserved, file));

@@ -4,7 +4,7 @@ use api_contract::dto::results::Totals;
 use serde_json::{Map, Value, json};
 use tally::election::{Constituency, Election, Kind};
 use tally::form::{Form, Turnout};
-use tally::ids::{ContestId, hex};
+use tally::ids::ContestId;
 use tally::region::StationCode;
 use tally::station::CountKind;
 
@@ -14,7 +14,7 @@ use crate::closed::ContestView;
 use crate::elections;
 use crate::notices::Notices;
 use crate::ports::{ReadError, StateView};
-use crate::stations::{count_kind, photos};
+use crate::stations::{count_kind, linked, photos};
 
 pub(super) fn form(
     view: &dyn StateView,
@@ -36,8 +36,8 @@ pub(super) fn form(
     // elections have more pages, so their files list every photo.
     let pages = Kind::of(&contest.kind).map_or(0, |_| photos(&events).len());
     let mut images = vec![Value::Null; pages.max(3)];
-    for (image, attachment) in images.iter_mut().zip(photos(&events)) {
-        *image = Value::String(format!("{}/api/v1/attachments/{}", view.public_url(), hex(&attachment.0)));
+    for (image, photo) in images.iter_mut().zip(linked(view, photos(&events))?) {
+        *image = photo.url.map(|path| format!("{}{path}", view.public_url())).into();
     }
     let form = tally.as_ref().map(|tally| &tally.form);
     let administration = form.and_then(administration);

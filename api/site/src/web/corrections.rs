@@ -8,7 +8,8 @@ use api_contract::dto::text::grouped;
 use api_reads::standing::Contestant;
 use tally::contest::Contest;
 use tally::form::{Field, Form};
-use tally::station::{Event, EventKind};
+use tally::ids::AttachmentId;
+use tally::station::{Event, EventKind, photos_of};
 
 use super::complaints::box_name;
 use super::number::omitted;
@@ -30,10 +31,37 @@ pub(super) fn sentences(
     let Some(form) = &event.form else { return Vec::new() };
     match earlier.iter().rev().find_map(|event| event.form.as_ref()) {
         Some(before) if event.kind == EventKind::Correction => {
-            [changes(before, form, contest, contestants), party_totals(before, form, contest, contestants)]
-                .concat()
+            let photos = Vec::from_iter(photo_change(events, position).map(str::to_owned));
+            [
+                changes(before, form, contest, contestants),
+                party_totals(before, form, contest, contestants),
+                photos,
+            ]
+            .concat()
         }
         Some(_) | None => Vec::from_iter(votes(form, contest, contestants)),
+    }
+}
+
+/// The photos of the form before and after the event at `position`.
+fn photos_around(events: &[Event], position: usize) -> (&[AttachmentId], &[AttachmentId]) {
+    (photos_of(&events[..position]), photos_of(&events[..=position]))
+}
+
+/// The photos that the event at `position` took off the form.
+pub(super) fn replaced_photos(events: &[Event], position: usize) -> Vec<AttachmentId> {
+    let (before, after) = photos_around(events, position);
+    before.iter().filter(|photo| !after.contains(photo)).copied().collect()
+}
+
+fn photo_change(events: &[Event], position: usize) -> Option<&'static str> {
+    let (before, after) = photos_around(events, position);
+    let has_new = after.iter().any(|photo| !before.contains(photo));
+    match (replaced_photos(events, position).is_empty(), has_new) {
+        (true, false) => None,
+        (true, true) => Some("Foto ditambahkan."),
+        (false, true) => Some("Foto diganti."),
+        (false, false) => Some("Foto sebelumnya tidak dipakai lagi."),
     }
 }
 

@@ -5,12 +5,14 @@
 use api_contract::ballot::ballot;
 use api_contract::dto::flags::{Flag, Subject};
 use api_contract::dto::results::Totals;
+use api_contract::dto::stations::HistoryAttachment;
 use api_contract::dto::text::{grouped, station_name};
 use api_reads::closed::ContestView;
 use api_reads::elections;
 use api_reads::notices::Notices;
 use api_reads::ports::{ReadError, StateView};
 use api_reads::standing::Contestant;
+use api_reads::stations::{linked, photos};
 use askama::Template;
 use tally::contest::Contest;
 use tally::form::{Form, People};
@@ -59,7 +61,7 @@ pub(super) struct FormPage {
     bars: Vec<Bar>,
     /// What the last correction changed, if the form is a corrected one.
     correction: Vec<String>,
-    photos: Vec<String>,
+    photos: Vec<HistoryAttachment>,
     history: Vec<EventLine>,
     older: usize,
     complaints: Vec<ComplaintLine>,
@@ -114,6 +116,8 @@ struct EventLine {
     digest: String,
     digest_short: String,
     sentences: Vec<String>,
+    /// The photos that the event took off the form.
+    replaced: Vec<HistoryAttachment>,
     reason: Option<String>,
 }
 
@@ -188,9 +192,9 @@ pub(super) fn render(
         correction: correction.map_or_else(Vec::new, |position| {
             corrections::sentences(&events, position, contest, &contestants)
         }),
-        photos: photos(&events),
+        photos: linked(view, photos(&events))?,
         older: omitted(&events, HISTORY_MAX),
-        history: history(&events, contest, &contestants, zone),
+        history: history(view, &events, contest, &contestants, zone)?,
         complaints,
         complaints_older,
         complain_address: (tally.is_some() && !contest.status.retired)
@@ -213,11 +217,6 @@ fn preview(
         )
     });
     Preview { description: format!("{}{state_meaning}", votes.unwrap_or_default()), picture: None }
-}
-
-/// The hashes of the form's photos.
-pub(super) fn photos(events: &[Event]) -> Vec<String> {
-    api_reads::stations::photos(events).iter().map(|photo| hex(&photo.0)).collect()
 }
 
 fn flag_lines(tally: Option<&Tally>, contest: &Contest, station: &Station) -> Vec<FlagLine> {
@@ -282,10 +281,16 @@ fn count(name: &'static str, count: Option<u32>) -> CountRow {
     CountRow { name, count: format_count(count) }
 }
 
-fn history(events: &[Event], contest: &Contest, contestants: &[Contestant], zone: Zone) -> Vec<EventLine> {
+fn history(
+    view: &dyn StateView,
+    events: &[Event],
+    contest: &Contest,
+    contestants: &[Contestant],
+    zone: Zone,
+) -> Result<Vec<EventLine>, ReadError> {
     let line = |(position, event): (usize, &Event)| {
         let digest = hex(&event.digest.0);
-        EventLine {
+        Ok(EventLine {
             kind: if event.is_undo() { labels::undo(event.kind) } else { labels::event(event.kind) },
             count_kind: (event.count_kind.is_irregular() || event.count_kind == CountKind::Unmarked)
                 .then(|| api_contract::words::count_kind(event.count_kind)),
@@ -296,8 +301,9 @@ fn history(events: &[Event], contest: &Contest, contestants: &[Contestant], zone
             digest_short: digest.get(..12).unwrap_or_default().to_owned(),
             digest,
             sentences: corrections::sentences(events, position, contest, contestants),
+            replaced: linked(view, &corrections::replaced_photos(events, position))?,
             reason: event.reason.clone(),
-        }
+        })
     };
     events.iter().enumerate().rev().take(HISTORY_MAX).map(line).collect()
 }

@@ -53,7 +53,7 @@ struct Proof {
     positions: String,
     revision: u32,
     digest: String,
-    photos: Vec<String>,
+    photos: Vec<api_contract::dto::stations::HistoryAttachment>,
     /// The entry's position in the transparency log, from 1.
     line: String,
     event: &'static str,
@@ -138,7 +138,7 @@ fn proof(
         positions: choices.iter().map(|choice| choice.position.to_string()).collect::<Vec<_>>().join(" "),
         revision: entry.revision,
         digest: hex(&entry.digest.0),
-        photos: form::photos(&events),
+        photos: api_reads::stations::linked(view, api_reads::stations::photos(&events))?,
         line: grouped(receipt.position + 1),
         event: labels::event(entry.kind),
         state: labels::state(Some(entry.state)),

@@ -159,6 +159,7 @@ fn rejection(refusal: &Refusal) -> Option<Rejection> {
         | Refusal::ComplaintUnknown
         | Refusal::ComplaintAnswered
         | Refusal::ComplaintWithoutText
+        | Refusal::AttachmentUnknown
         | Refusal::InvalidComplaint(_) => Some(Rejection::Locked),
     }
 }

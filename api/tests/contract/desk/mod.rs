@@ -9,6 +9,7 @@ mod people;
 mod resends;
 mod sms;
 mod stale;
+mod withdrawal;
 mod work;
 
 use browser::Browser;

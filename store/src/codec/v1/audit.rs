@@ -67,6 +67,7 @@ choice! {
         // Available from feature level 11 on.
         26 => TextReleased { contest: String, station: u64, number: u32 },
         27 => TextWithdrawn { contest: String, station: u64, number: u32, sha256: [u8; 32], reason: String },
+        28 => AttachmentWithdrawn { contest: String, station: u64, attachment: [u8; 32], reason: String },
     }
 }
 

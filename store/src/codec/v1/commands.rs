@@ -144,6 +144,7 @@ choice! {
         38 => DefineProfiles { contest: String, profiles: Vec<ProfileV1> },
         // Available from feature level 11 on.
         39 => ExpectFollower { name: String, is_expected: bool },
+        42 => WithdrawAttachment { attachment: [u8; 32], reason: String },
     }
     nested OnForm { contest: String, station: u64; step: FormStepV1 }
 }

@@ -64,6 +64,7 @@ choice! {
         20 => Obstructed(obstacle: ObstacleV1),
         // Available from feature level 11 on.
         21 => ComplaintWithoutText,
+        22 => AttachmentUnknown,
     }
 }
 

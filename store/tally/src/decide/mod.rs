@@ -55,6 +55,7 @@ mod set_storage;
 mod sums;
 mod tallying;
 mod undo;
+mod withdraw_attachment;
 
 use crate::account::{Role, SMS_KEY_LEVEL, SMS_LEVEL};
 use crate::amendment::AMENDMENTS_LEVEL;
@@ -185,6 +186,7 @@ const fn level_required(command: &Command) -> u32 {
         Command::SetSites(_) => crate::sites::SITES_LEVEL,
         Command::ExpectFollower { .. } => crate::followers::FOLLOWERS_LEVEL,
         Command::DefineOrganiser(_) | Command::DefineProfiles { .. } => crate::organiser::ORGANISER_LEVEL,
+        Command::WithdrawAttachment { .. } => crate::attachment::WITHDRAWAL_LEVEL,
         Command::OnForm { step, .. } => form_step::level_required(step),
     }
 }
@@ -263,6 +265,9 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
         }
         Command::Observe(seen) => observe::decide(&caller, draft, seen),
         Command::NoteStart { node, release } => note_start::decide(case, &caller, draft, *node, release),
+        Command::WithdrawAttachment { attachment, reason } => {
+            withdraw_attachment::decide(case, &caller, draft, *attachment, reason)
+        }
         Command::Log(command) => log::decide(case, &caller, draft, command),
         Command::OnForm { contest, station, step } => {
             form_step::decide(case, &caller, draft, Target { contest: *contest, station: *station }, step)

@@ -160,6 +160,7 @@ impl<'a> Rows<'a> {
         session(id: SessionId) -> Session = Session, RowKey::Session(id);
         node(id: NodeId) -> NodeRelease = Node, RowKey::Node(id);
         attachment(id: AttachmentId) -> Change = Attachment, RowKey::Attachment(id);
+        withdrawn(id: AttachmentId) -> Change = Withdrawn, RowKey::Withdrawn(id);
         request(account: AccountId, key: RequestKey) -> RequestRecord = Request, RowKey::Request(account, key);
         queued_request(sequence: u64) -> QueuedRequest = RequestQueue, RowKey::RequestQueue(sequence);
         tally(contest: ContestId, station: StationCode) -> Tally = Tally, RowKey::Tally(contest, station);

@@ -188,8 +188,8 @@ pub(super) fn write(
     let change = Change { contest, station, event: sequence };
     for attachment in &event.attachments {
         // Do not overwrite an existing attachment row: it must point to the first event that referred to the
-        // attachment.
-        if case.rows.attachment(*attachment)?.is_none() {
+        // attachment. A withdrawn attachment stays without a row.
+        if case.rows.attachment(*attachment)?.is_none() && case.rows.withdrawn(*attachment)?.is_none() {
             draft.put(RowKey::Attachment(*attachment), Row::Attachment(change));
         }
     }

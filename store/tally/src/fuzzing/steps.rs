@@ -165,6 +165,8 @@ pub(super) fn takedown(script: &mut Script<'_>, world: &World) -> Option<Command
         if let RowKey::Complaint(contest, station, number) = *key {
             commands.push(FormStep::ReleaseText { number }.on(contest, station));
             commands.push(FormStep::WithdrawText { number, reason: reason() }.on(contest, station));
+        } else if let RowKey::Attachment(attachment) | RowKey::Withdrawn(attachment) = *key {
+            commands.push(Command::WithdrawAttachment { attachment, reason: reason() });
         }
     }
     commands.into_iter().cycle().nth(choice.into())

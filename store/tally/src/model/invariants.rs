@@ -238,6 +238,9 @@ impl<'a, S: Source> Check<'a, S> {
                     matches!(event.as_deref(), Some(Row::Event(event)) if event.attachments.contains(id));
                 self.require(names, Violation::Attachment(*id));
             }
+            (RowKey::Withdrawn(id), Row::Withdrawn(_)) => {
+                self.require(!self.has(&RowKey::Attachment(*id)), Violation::Attachment(*id));
+            }
             (RowKey::Complaint(contest, station, number), Row::Complaint(_)) => {
                 let counted = complaints::is_counted(self.rows, *contest, *station, *number);
                 self.require(counted, Violation::Complaints(*contest, *station));
@@ -296,7 +299,7 @@ impl<'a, S: Source> Check<'a, S> {
             self.require(indexed || clearing, Violation::Change(contest, station));
         }
         for id in &event.attachments {
-            let named = self.has(&RowKey::Attachment(*id));
+            let named = self.has(&RowKey::Attachment(*id)) || self.has(&RowKey::Withdrawn(*id));
             self.require(named || clearing, Violation::Attachment(*id));
         }
     }

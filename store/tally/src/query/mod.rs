@@ -64,6 +64,19 @@ fn collect<Q: StateQueries + ?Sized, T>(
     Ok(found)
 }
 
+/// At most `limit` of the ids in the keys that `key_of` builds, starting after a cursor.
+fn attachment_ids<Q: StateQueries + ?Sized>(
+    state: &Q,
+    key_of: fn(AttachmentId) -> RowKey,
+    after: Option<AttachmentId>,
+    limit: usize,
+) -> Result<Vec<AttachmentId>, Q::Error> {
+    collect(state, &key_of(after.unwrap_or_default()), &key_of(AttachmentId([0xff; 32])), limit, |key, _| {
+        let (RowKey::Attachment(id) | RowKey::Withdrawn(id)) = key else { return None };
+        (after != Some(id)).then_some(id)
+    })
+}
+
 /// Queries on the state at one log index. A store implements the first seven methods; the others have default
 /// implementations.
 pub trait StateQueries {
@@ -244,7 +257,7 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Profiles(*contest))?, Profiles).unwrap_or_default())
     }
 
-    /// The first event that referenced an attachment; `None` while no accepted form references it.
+    /// The first event that referenced an attachment; `None` if no accepted form references it, or it is withdrawn.
     fn attachment(&self, id: AttachmentId) -> Result<Option<Change>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Attachment(id))?, Attachment))
     }
@@ -255,11 +268,20 @@ pub trait StateQueries {
         after: Option<AttachmentId>,
         limit: usize,
     ) -> Result<Vec<AttachmentId>, Self::Error> {
-        let first = RowKey::Attachment(after.unwrap_or_default());
-        collect(self, &first, &RowKey::Attachment(AttachmentId([0xff; 32])), limit, |key, _| {
-            let RowKey::Attachment(id) = key else { return None };
-            (after != Some(id)).then_some(id)
-        })
+        attachment_ids(self, RowKey::Attachment, after, limit)
+    }
+
+    fn is_withdrawn(&self, id: AttachmentId) -> Result<bool, Self::Error> {
+        Ok(self.row(&RowKey::Withdrawn(id))?.is_some())
+    }
+
+    /// Like [`Self::attachments`], for the withdrawn ones, which that list omits.
+    fn withdrawn_attachments(
+        &self,
+        after: Option<AttachmentId>,
+        limit: usize,
+    ) -> Result<Vec<AttachmentId>, Self::Error> {
+        attachment_ids(self, RowKey::Withdrawn, after, limit)
     }
 
     fn account(&self, account: AccountId) -> Result<Option<Account>, Self::Error> {
