@@ -176,9 +176,9 @@ sub vcl_backend_response {
         set beresp.uncacheable = true;
         return (deliver);
     }
-    # Named by their own digest: they never change. They may be withdrawn, so nodes are asked again every day.
+    # Named by their own digest: they never change. They may be withdrawn, so nodes are asked again every hour.
     if (bereq.url ~ "^/api/v1/attachments/") {
-        set beresp.ttl = 1d;
+        set beresp.ttl = 1h;
         set beresp.storage = storage.attachments;
     } else {
         set beresp.storage = storage.pages;

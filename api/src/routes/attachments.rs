@@ -139,7 +139,7 @@ fn headers(headers: &mut HeaderMap, info: &AttachmentInfo) {
     let sha256 = hex(&info.id.0);
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(info.media_type.name()));
     headers.insert(CONTENT_LENGTH, HeaderValue::from(info.size));
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=31536000, immutable"));
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static(tally::attachment::CACHE_CONTROL));
     headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static("default-src 'none'; sandbox"));
     let name = format!("attachment; filename=\"{sha256}.{}\"", extension(info.media_type));
     for (header, text) in [(CONTENT_DISPOSITION, name), (ETAG, format!("\"{sha256}\""))] {

@@ -62,7 +62,7 @@ async fn attachment_is_served_only_when_referenced_by_a_form() {
     assert_eq!(u64::try_from(bytes.len()).unwrap(), reply.body["size"].as_u64().unwrap());
     let header = |name: &str| headers[name].to_str().unwrap().to_owned();
     assert_eq!(header("content-type"), "image/jpeg");
-    assert!(header("cache-control").contains("immutable"));
+    assert_eq!(header("cache-control"), "public, max-age=3600");
     assert!(header("content-disposition").starts_with("attachment; filename="));
     assert_eq!(header("x-content-type-options"), "nosniff");
     assert!(header("content-security-policy").contains("sandbox"));

@@ -23,7 +23,6 @@ const PENDING: &str = ".pending";
 const TRANSFERS_MAX: usize = 16;
 const MANIFEST_BYTES_MAX: u64 = 4 << 30;
 const PAGE_CACHE: &str = "public, max-age=2, stale-while-revalidate=30, stale-if-error=86400";
-const ATTACHMENT_CACHE: &str = "public, max-age=31536000, immutable";
 
 pub struct Mirror {
     bucket: Bucket,
@@ -44,7 +43,7 @@ fn headers(path: &SitePath) -> Headers {
     let is_attachment = path.is_attachment();
     Headers {
         media_type: path.media().name(),
-        cache: if is_attachment { ATTACHMENT_CACHE } else { PAGE_CACHE },
+        cache: if is_attachment { tally::attachment::CACHE_CONTROL } else { PAGE_CACHE },
         is_download: is_attachment || path.as_str().starts_with("/api/v1/exports/"),
     }
 }

@@ -10,7 +10,9 @@ use bytes::Bytes;
 use object_store::{Attribute, Attributes};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
-use tally::attachment::{AttachmentMetadata, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, parse_name};
+use tally::attachment::{
+    AttachmentMetadata, CACHE_CONTROL, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, parse_name,
+};
 use tally::ids::{AttachmentId, LogTime, hex};
 
 use crate::client::{Bucket, Object};
@@ -94,7 +96,7 @@ fn last_of(shard: u8) -> AttachmentId {
 fn attributes(about: &AttachmentMetadata) -> Attributes {
     let mut attributes = Attributes::from_iter([
         (Attribute::ContentType, about.media_type.name()),
-        (Attribute::CacheControl, "public, max-age=31536000, immutable"),
+        (Attribute::CacheControl, CACHE_CONTROL),
         (Attribute::ContentDisposition, "attachment"),
     ]);
     if let Some(scan) = &about.scan {
@@ -190,7 +192,11 @@ impl Bucket {
         // Every upload shows its type in its first bytes. Anything else is safest as a document, which no page embeds.
         let media_type = MediaType::detect(&object.bytes).unwrap_or(MediaType::Pdf);
         let scan = self.scan_of(id, &object).await?;
-        let has_headers = header_type(&object) == Some(media_type) && header_scan(&object) == scan;
+        // Releases up to 0.5.0 let caches keep an object for a year.
+        let caching = object.attributes.get(&Attribute::CacheControl);
+        let is_immutable = caching.is_some_and(|caching| caching.contains("immutable"));
+        let has_headers =
+            header_type(&object) == Some(media_type) && header_scan(&object) == scan && !is_immutable;
         let about = AttachmentMetadata { media_type, scan };
         Ok(Some((Attachment { id, bytes: object.bytes, about }, has_headers)))
     }

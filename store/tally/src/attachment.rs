@@ -6,6 +6,8 @@ use crate::ids::{AttachmentId, LogTime, parse_hex};
 
 /// From this feature level on, an attachment can be withdrawn.
 pub const WITHDRAWAL_LEVEL: u32 = 11;
+/// The `Cache-Control` header of an attachment, wherever it is served. Its bytes never change, but it can be withdrawn.
+pub const CACHE_CONTROL: &str = "public, max-age=3600";
 /// Age in milliseconds (48 hours) at which an unreferenced attachment is removed. The current time is taken from the
 /// leader's timestamps in the log.
 pub const ATTACHMENT_UNNAMED_MS: u64 = 48 * 60 * 60 * 1000;

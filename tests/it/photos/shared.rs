@@ -81,7 +81,7 @@ fn assert_cleaned(came: &[u8], stored: &[u8]) {
 
 async fn assert_download_headers(world: &World, path: &str) {
     let answer = world.cluster.public(2, path).await;
-    assert!(answer.header("cache-control").contains("immutable"), "{:?}", answer.headers);
+    assert_eq!(answer.header("cache-control"), "public, max-age=3600");
     assert!(answer.header("content-disposition").starts_with("attachment"), "{:?}", answer.headers);
     assert_eq!(answer.header("x-content-type-options"), "nosniff");
     assert!(answer.header("content-security-policy").contains("sandbox"));
