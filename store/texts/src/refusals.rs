@@ -160,6 +160,8 @@ catalog! {
         "This PDF is locked or encrypted; save it without a password, or send a JPEG photo.";
     pdf_active(part): "PDF ini berisi bagian aktif ({part}); cetak ulang menjadi PDF biasa, atau kirim foto JPEG.",
         "This PDF has an active part ({part}); print it to a plain PDF, or send a JPEG photo.";
+    pdf_metadata(): "Data lokasi dan pemilik tidak dapat dihapus dari gambar dalam PDF ini; kirim foto JPEG.",
+        "Location and owner cannot be removed from an image in this PDF; send a JPEG photo.";
     pdf_too_complex(pages_max):
         "PDF ini terlalu rumit: paling banyak {pages_max} halaman hasil pindai; bagi berkasnya, atau kirim foto JPEG.",
         "This PDF is too complex: at most {pages_max} scanned pages; split it, or send a JPEG photo.";

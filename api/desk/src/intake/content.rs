@@ -46,10 +46,7 @@ pub(super) fn clean(media_type: MediaType, bytes: Bytes) -> Result<(MediaType, B
         MediaType::Jpeg | MediaType::Png | MediaType::Webp => {
             photo::rewrite(media_type, &bytes).map_err(Fault::Photo)
         }
-        MediaType::Pdf => {
-            document::inspect(&bytes).map_err(Fault::Document)?;
-            Ok((media_type, bytes))
-        }
+        MediaType::Pdf => Ok((media_type, document::clean(bytes).map_err(Fault::Document)?)),
     }
 }
 

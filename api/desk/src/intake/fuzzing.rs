@@ -1,6 +1,6 @@
 //! Fuzz targets for uploads; see `api::fuzzing`.
 //!
-//! A re-encoded image must itself pass the checks. An accepted PDF must be stored unchanged.
+//! A re-encoded image must itself pass the checks. An accepted PDF must have no active content.
 #![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
 
 use api_contract::media::MediaType;
@@ -32,7 +32,8 @@ pub fn documents(data: &[u8]) {
     if sniffed == Some(MediaType::Pdf)
         && let Ok((kind, bytes)) = clean(MediaType::Pdf, Bytes::copy_from_slice(data))
     {
-        assert_eq!((kind, bytes.as_ref()), (MediaType::Pdf, data), "a document is stored unchanged");
+        assert_eq!((kind, sniff(&bytes)), (MediaType::Pdf, sniffed), "a document stays one");
+        let data = bytes.as_ref();
         // An accepted document never contains these names unescaped.
         for name in [&b"/JavaScript"[..], b"/Launch", b"/EmbeddedFile", b"/OpenAction", b"/Encrypt"] {
             let ends = |rest: &[u8]| rest.get(name.len()).is_none_or(|byte| !byte.is_ascii_alphanumeric());

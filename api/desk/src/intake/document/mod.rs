@@ -1,13 +1,16 @@
-//! Validates PDF uploads. A PDF is stored unchanged, and only if it can be fully inspected and has no active content.
+//! Validates PDF uploads. A PDF is stored without metadata, and only if it can be fully inspected and has no active content.
 //!
 //! Two independent passes check it. One scans the tokens in file order, including escaped names and object streams. The
 //! other parses the objects as a viewer would. Anything that cannot be inspected is refused, and decompression is
 //! bounded.
 
+mod metadata;
 mod tokens;
 
 use std::io::{self, Read as _};
 
+use api_contract::limits::UPLOAD_BYTES_MAX;
+use bytes::Bytes;
 use flate2::read::ZlibDecoder;
 use lopdf::{Dictionary, Document, LoadOptions, Object};
 use memchr::memchr_iter;
@@ -60,6 +63,8 @@ pub(super) enum DocumentFault {
     Active(String),
     /// The PDF exceeds a size or count limit, such as the page limit.
     Excessive,
+    /// An embedded image may have metadata that cannot be removed.
+    Metadata,
 }
 
 impl DocumentFault {
@@ -70,6 +75,7 @@ impl DocumentFault {
             Self::Opaque => texts::pdf_locked(),
             Self::Active(name) => texts::pdf_active(name),
             Self::Excessive => texts::pdf_too_complex(PAGES_MAX),
+            Self::Metadata => texts::pdf_metadata(),
         }
     }
 }
@@ -78,8 +84,22 @@ fn active(name: &[u8]) -> DocumentFault {
     DocumentFault::Active(String::from_utf8_lossy(name).into_owned())
 }
 
-/// Checks a PDF: first scans its bytes and tokens, then checks its parsed objects.
 pub(super) fn inspect(bytes: &[u8]) -> Result<(), DocumentFault> {
+    parse(bytes).map(drop)
+}
+
+/// Inspects a PDF, and returns it without metadata. One that has none keeps its bytes.
+pub(super) fn clean(bytes: Bytes) -> Result<Bytes, DocumentFault> {
+    let Some(cleaned) = metadata::remove(parse(&bytes)?, &bytes)? else { return Ok(bytes) };
+    if units::to_u64(cleaned.len()) > UPLOAD_BYTES_MAX {
+        return Err(DocumentFault::Excessive);
+    }
+    inspect(&cleaned)?;
+    Ok(cleaned.into())
+}
+
+/// Checks a PDF: first scans its bytes and tokens, then checks its parsed objects.
+fn parse(bytes: &[u8]) -> Result<Document, DocumentFault> {
     let packed = scan_raw_names(bytes)?;
     let mut scan = TokenScan::default();
     scan.document(bytes)?;
@@ -191,7 +211,7 @@ fn is_active(name: &[u8]) -> bool {
 }
 
 /// Checks the parsed objects, as a viewer would see them.
-fn objects(bytes: &[u8]) -> Result<(), DocumentFault> {
+fn objects(bytes: &[u8]) -> Result<Document, DocumentFault> {
     let options = LoadOptions {
         max_decompressed_size: usize::try_from(PACKED_OBJECTS_BYTES_MAX).ok(),
         ..LoadOptions::default()
@@ -211,10 +231,11 @@ fn objects(bytes: &[u8]) -> Result<(), DocumentFault> {
             unpacked_bytes += unpacked(stream, unpacked_bytes)?;
         }
     }
-    match document.page_iter().take(PAGES_MAX + 1).count() {
+    let pages = document.page_iter().take(PAGES_MAX + 1).count();
+    match pages {
         0 => Err(DocumentFault::Unreadable),
         pages if pages > PAGES_MAX => Err(DocumentFault::Excessive),
-        _ => Ok(()),
+        _ => Ok(document),
     }
 }
 

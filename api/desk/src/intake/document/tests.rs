@@ -138,3 +138,81 @@ fn malformed_pdf_is_refused_as_unreadable() {
         assert_eq!(inspect(bytes), Err(DocumentFault::Unreadable), "{bytes:?}");
     }
 }
+
+const SECRET: &str = "NAMA-PETUGAS";
+
+/// A JPEG, and the same one with EXIF, a comment and bytes after its end.
+fn jpegs() -> (Vec<u8>, Vec<u8>) {
+    let pixels =
+        image::RgbImage::from_fn(64, 64, |x, y| image::Rgb([x, y, x * y].map(|n| n.to_le_bytes()[0])));
+    let mut plain = io::Cursor::new(Vec::new());
+    pixels.write_to(&mut plain, image::ImageFormat::Jpeg).unwrap();
+    let (plain, secret) = (plain.into_inner(), SECRET.as_bytes());
+    let (exif, comment) = (b"\xff\xe1\x00\x14Exif\0\0", b"\xff\xfe\x00\x0e");
+    let marked = [&plain[..2], exif, secret, comment, secret, &plain[2..], secret].concat();
+    (plain, marked)
+}
+
+fn with_image(filter: &str, image: &[u8]) -> Vec<u8> {
+    with("/Gambar 5 0 R", &[stream(&format!("/Subtype /Image /Filter {filter}"), image)])
+}
+
+fn cleaned(bytes: Vec<u8>) -> Document {
+    let cleaned = clean(bytes.into()).unwrap();
+    assert_eq!(find(&cleaned, SECRET.as_bytes()), None);
+    let document = Document::load_mem(&cleaned).unwrap();
+    let page = document.get_object((4, 0)).and_then(Object::as_stream).unwrap();
+    assert_eq!(page.get_plain_content().unwrap(), b"BT /F1 12 Tf (C.HASIL) Tj ET");
+    document
+}
+
+#[test]
+fn pdf_without_metadata_keeps_its_bytes() {
+    let bytes = with_image("/DCTDecode", &jpegs().0);
+    assert_eq!(clean(bytes.clone().into()).unwrap(), bytes);
+}
+
+#[test]
+fn pdf_loses_its_information_xmp_and_authors() {
+    let information = with("", &[format!("<</Title ({SECRET})>>").into_bytes()]);
+    let root = find(&information, b"/Root").unwrap();
+    cleaned([&information[..root], b"/Info 5 0 R ", &information[root..]].concat());
+    cleaned(with("/Metadata 5 0 R", &[stream("/Type /Metadata /Subtype /XML", SECRET.as_bytes())]));
+    cleaned(with(&format!("/Annots [<</Subtype /Text /Rect [0 0 1 1] /T ({SECRET})>>]"), &[]));
+}
+
+#[test]
+fn pdf_loses_its_earlier_revisions() {
+    let mut bytes = with("/Lang 5 0 R", &[format!("({SECRET})").into_bytes()]);
+    let (earlier, object) = (find(&bytes, b"xref\n").unwrap(), bytes.len());
+    bytes.extend(b"5 0 obj\n(id)\nendobj\n");
+    let trailer =
+        format!("trailer\n<</Size 6 /Root 1 0 R /Prev {earlier}>>\nstartxref\n{}\n%%EOF\n", bytes.len());
+    bytes.extend(format!("xref\n5 1\n{object:010} 00000 n \n{trailer}").bytes());
+    cleaned(bytes);
+}
+
+#[test]
+fn embedded_jpeg_loses_its_exif_and_keeps_its_pixels() {
+    let (plain, marked) = jpegs();
+    let image =
+        |bytes| cleaned(bytes).get_object((5, 0)).and_then(Object::as_stream).unwrap().content.clone();
+    assert_eq!(image(with_image("/DCTDecode", &marked)), plain);
+    let (repacked, mut unpacked) =
+        (image(with_image("[/FlateDecode /DCTDecode]", &packed(&marked))), Vec::new());
+    ZlibDecoder::new(repacked.as_slice()).read_to_end(&mut unpacked).unwrap();
+    assert_eq!(unpacked, plain);
+}
+
+#[test]
+fn image_with_unreachable_metadata_is_refused() {
+    let marked = jpegs().1;
+    for (filter, image) in [
+        ("[/ASCII85Decode /DCTDecode]", &marked[..]),
+        ("/JPXDecode", &marked),
+        ("9 0 R", &marked),
+        ("/DCTDecode", &marked[..10]),
+    ] {
+        assert_eq!(clean(with_image(filter, image).into()), Err(DocumentFault::Metadata), "{filter}");
+    }
+}
