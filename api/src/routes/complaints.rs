@@ -16,7 +16,7 @@ use api_contract::error::{Code, Problem};
 use api_contract::limits::COMPLAINT_BODY_BYTES_MAX;
 use api_desk::forgery::foreign;
 use api_http::address::client_address;
-use api_reads::ports::ComplaintPosition;
+use api_reads::ports::{ComplaintPosition, ReadError, StateView};
 use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
@@ -24,9 +24,12 @@ use axum::response::Response;
 use serde_json::Value;
 use tally::account::Role;
 use tally::command::{FormStep, Item, Principal, RequestIdentity};
+use tally::complaint::NewComplaint;
+use tally::contest::Contest;
 use tally::ids::{AccountId, ContestId};
 use tally::outcome::{Answer, Refusal};
 use tally::region::StationCode;
+use tally::station::Station;
 
 use super::bodies::{identity, read_write};
 use super::params::Params;
@@ -123,16 +126,40 @@ pub(super) async fn file_complaint(
         return receipt_of(&answer);
     }
     let contest = contest_named(view.as_ref(), &submitted.contest)?;
-    let station = station_by_code(view.as_ref(), station)?.code;
-    if !contest.held_at(station) {
+    let station = station_by_code(view.as_ref(), station)?;
+    if !contest.held_at(station.code) {
         return Err(Problem::with_detail(Code::NotFound, texts::contest_not_at_station()));
     }
     let complaint = submitted.about(&contest)?;
+    let checked = check(view.as_ref(), (&contest, &station), submitted.revision, &complaint)?;
     drop(view);
-    let command = FormStep::Complain { revision: submitted.revision, complaint }.on(contest.id, station);
-    let taken = propose(state, Item { request: Some(identity), command }, address).await;
+    let command = FormStep::Complain { revision: submitted.revision, complaint }.on(contest.id, station.code);
+    let taken = match checked {
+        Ok(()) => propose(state, Item { request: Some(identity), command }, address).await,
+        Err(refusal) => Err(Problem::of_refusal(&refusal)),
+    };
     state.api.0.meters.record_complaint(taken.as_ref().err().map(|problem| problem.code));
     taken
+}
+
+/// Finds the refusals that a reader can meet, so that they use up neither a log entry nor the address's rate limit.
+fn check(
+    view: &dyn StateView,
+    (contest, station): (&Contest, &Station),
+    revision: u32,
+    complaint: &NewComplaint,
+) -> Result<Result<(), Refusal>, ReadError> {
+    // An older revision here may only mean that this node lags.
+    if let Some(tally) = view.tally(&contest.id, station.code)?.filter(|tally| tally.revision > revision) {
+        return Ok(Err(Refusal::StaleRevision {
+            current_revision: tally.revision,
+            digest: Some(tally.digest),
+        }));
+    }
+    if !view.complaint_counts(&contest.id, station.code)?.accepts_more() {
+        return Ok(Err(Refusal::ComplaintsFull));
+    }
+    Ok(complaint.check(contest, station))
 }
 
 /// Proposes a complaint, unless the client's address or this node has reached its rate limit for complaints.

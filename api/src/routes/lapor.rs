@@ -23,6 +23,7 @@ use axum::response::{Html, IntoResponse as _, Redirect, Response};
 use axum::routing::get;
 use serde_json::{Value, json};
 use tally::command::RequestIdentity;
+use tally::complaint::{COMPLAINT_BYTES_MAX, ComplaintKind, is_control};
 use tally::ids::{ContestId, RequestKey};
 use tally::region::StationCode;
 
@@ -76,14 +77,22 @@ async fn show(
 ) -> Response {
     let Some(target) = parse_target(&station, &contest) else { return not_found(&*state.ports().queries) };
     let query = Query::<Vec<(String, String)>>::try_from_uri(request.uri()).ok();
-    let number = query.and_then(|Query(pairs)| pairs.into_iter().find(|(name, _)| name == "nomor"));
-    let taken = number.and_then(|(_, number)| number.parse().ok());
+    let query = ComplaintFields(query.map(|Query(pairs)| pairs).unwrap_or_default());
+    let is_own = |number: &u32| {
+        receipt(request.headers(), target, *number).is_some_and(|receipt| same(query.text("bukti"), &receipt))
+    };
+    let taken = query.text("nomor").parse().ok().filter(is_own);
     render_page(
         &state,
         target,
         request.headers(),
         ComplaintPageState { key: new_key(), taken, ..ComplaintPageState::default() },
     )
+}
+
+/// Shows that this browser has filed the complaint with this number. Only then does the page confirm it.
+fn receipt(headers: &HeaderMap, (station, contest): (StationCode, ContestId), number: u32) -> Option<String> {
+    cookie(headers, CSRF_COOKIE).map(|nonce| proof_of(&format!("{nonce} {station} {contest} {number}")))
 }
 
 fn new_key() -> String {
@@ -134,8 +143,9 @@ impl ComplaintFields {
     }
 
     fn filled(&self) -> ComplaintInput {
-        // A complaint must be a single line, so replace the line breaks that the browser sends with spaces.
-        let text = self.text("teks").split_whitespace().collect::<Vec<_>>().join(" ");
+        // A complaint must be a single line. Browsers send line breaks, and pasted text has invisible controls.
+        let text =
+            self.text("teks").replace(is_control, " ").split_whitespace().collect::<Vec<_>>().join(" ");
         let own = |name: &str| self.text(name).to_owned();
         ComplaintInput { kind: own("jenis"), field: own("kotak"), read: own("angka"), text }
     }
@@ -182,7 +192,7 @@ async fn send(
         return render_refusal(&state, target, &headers, &filled, "", &problem);
     };
     let body = sent.body(&filled, target.1);
-    let complaint = match complaints::ComplaintBody::parse(&body) {
+    let complaint = match check_input(&filled).and_then(|()| complaints::ComplaintBody::parse(&body)) {
         Ok(complaint) => complaint,
         Err(problem) => return render_refusal(&state, target, &headers, &filled, "", &problem),
     };
@@ -191,7 +201,14 @@ async fn send(
     let identity = RequestIdentity { key: RequestKey(key.into_bytes()), fingerprint };
     match file_complaint(&state, &target.0.to_string(), &complaint, identity, address).await {
         Ok((taken, _)) => {
-            Redirect::to(&format!("/lapor/{}/{}?nomor={}", target.0, target.1, taken.number)).into_response()
+            let (number, receipt) =
+                (taken.number, receipt(&headers, target, taken.number).unwrap_or_default());
+            Redirect::to(&format!("/lapor/{}/{}?nomor={number}&bukti={receipt}", target.0, target.1))
+                .into_response()
+        }
+        Err(problem) if problem.code == Code::StaleRevision => {
+            let problem = Problem::with_detail(problem.code, texts::complaint_form_changed());
+            render_refusal(&state, target, &headers, &filled, "", &problem)
         }
         Err(problem) => {
             // Reusing an idempotency key replays its stored outcome, so an edited complaint needs a new key. Reuse the
@@ -200,6 +217,23 @@ async fn send(
             render_refusal(&state, target, &headers, &filled, kept, &problem)
         }
     }
+}
+
+/// Refuses input that says nothing or is too long, in words for a reader.
+fn check_input(filled: &ComplaintInput) -> Result<(), Problem> {
+    let ends = filled.text.char_indices().map(|(start, letter)| start + letter.len_utf8());
+    let excess = ends.filter(|end| *end > COMPLAINT_BYTES_MAX).count();
+    let names_nothing = filled.field.is_empty() && filled.text.is_empty();
+    let message = if filled.kind.is_empty() {
+        texts::complaint_kind_missing()
+    } else if filled.kind == ComplaintKind::WrongNumber.name() && names_nothing {
+        texts::complaint_number_unnamed()
+    } else if excess > 0 {
+        texts::complaint_too_long(excess)
+    } else {
+        return Ok(());
+    };
+    Err(Problem::with_detail(Code::BadRequest, message))
 }
 
 fn csrf_valid(sent: &ComplaintFields, headers: &HeaderMap, uri: &Uri) -> bool {

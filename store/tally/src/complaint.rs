@@ -6,10 +6,12 @@
 use alloc::string::String;
 
 use crate::account::Role;
+use crate::contest::Contest;
 use crate::form::Field;
 use crate::ids::{AccountId, ContestId, LogTime, NodeId};
-
+use crate::outcome::{ComplaintProblem, Refusal};
 use crate::region::StationCode;
+use crate::station::Station;
 
 /// From this feature level on, officials release and withdraw the texts of complaints.
 pub const TEXTS_LEVEL: u32 = 11;
@@ -149,6 +151,28 @@ pub struct NewComplaint {
     pub text: String,
 }
 
+impl NewComplaint {
+    /// Checks the text, and that the box and the number are possible for this contest and station.
+    pub fn check(&self, contest: &Contest, station: &Station) -> Result<(), Refusal> {
+        let silent = self.kind == ComplaintKind::Other && self.text.trim().is_empty();
+        let problem = if silent || !text_allowed(&self.text, COMPLAINT_BYTES_MAX) {
+            Some(ComplaintProblem::Text)
+        } else if self.field.is_some_and(|field| !form_has_field(field, contest.options.len())) {
+            Some(ComplaintProblem::Field)
+        } else if self.read.is_some_and(|read| self.field.is_none() || read > station.kind.count_max()) {
+            Some(ComplaintProblem::Count)
+        } else {
+            None
+        };
+        problem.map_or(Ok(()), |problem| Err(Refusal::InvalidComplaint(problem)))
+    }
+}
+
+/// Whether a form with `options` options has this box.
+fn form_has_field(field: Field, options: usize) -> bool {
+    field.fixed_pointer().is_some() || field.option_position().is_some_and(|position| position < options)
+}
+
 /// A complaint about a station's form. The complaint's number is stored in the row key.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Complaint {
@@ -234,11 +258,13 @@ pub struct ComplaintReceipt {
 /// Whether a text may be published with a form: at most `bytes_max` bytes, without control characters, line breaks or
 /// Unicode bidirectional controls.
 pub fn text_allowed(text: &str, bytes_max: usize) -> bool {
-    let steers = |letter: char| {
-        letter.is_control()
-            || matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
-    text.len() <= bytes_max && !text.chars().any(steers)
+    text.len() <= bytes_max && !text.chars().any(is_control)
+}
+
+/// Whether [`text_allowed`] refuses this character.
+pub fn is_control(letter: char) -> bool {
+    letter.is_control()
+        || matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 #[cfg(test)]

@@ -174,6 +174,14 @@ catalog! {
     complaint_rate_exceeded(count, minutes):
         "Dari alamat ini sudah {count} laporan dalam 10 menit. Coba lagi dalam {minutes} menit.",
         "This address has sent {count} complaints in 10 minutes. Try again in {minutes} minutes.";
+    complaint_kind_missing(): "Pilih jenis kesalahannya.", "Choose the kind of error.";
+    complaint_number_unnamed(): "Pilih kotak yang angkanya salah, atau tulis keterangannya.",
+        "Choose the box with the wrong number, or describe the error.";
+    complaint_too_long(excess): "Keterangan terlalu panjang. Hapus sedikitnya {excess} huruf atau emoji dari bagian akhirnya.",
+        "The text is too long. Delete at least {excess} letters or emoji from its end.";
+    complaint_form_changed():
+        "Formulir ini baru saja berubah. Periksa angka terbarunya di bawah; kalau masih salah, kirim laporan sekali lagi.",
+        "This form has just changed. Check its new numbers below; if it is still wrong, send the complaint again.";
     complaint_cross_site(): "Permintaan ini dikirim halaman situs lain. Buka halaman laporannya di sini.",
         "A page of another site sent this request. Open the complaint page here.";
     complaint_unreadable(): "Isian tidak dapat dibaca. Isi sekali lagi.",

@@ -2,7 +2,7 @@
 
 use super::browser::Browser;
 use super::signed_in;
-use crate::world::World;
+use crate::world::{STATION, World, form, tally};
 
 const PAGE: &str = "/lapor/3175091001087/ppwp";
 
@@ -18,11 +18,10 @@ async fn complaint_form_works_without_scripts() {
     let fields =
         [("jenis", "wrong_number"), ("kotak", "/votes/100025"), ("angka", "91"), ("teks", "dua\r\nbaris")];
     let sent = browser.fill(PAGE, (PAGE, "jenis"), &fields).await;
-    assert_eq!(
-        (sent.status, sent.header("location")),
-        (303, "/lapor/3175091001087/ppwp?nomor=1"),
-        "{sent:?}"
-    );
+    assert_eq!(sent.status, 303, "{sent:?}");
+    for unproven in [format!("{PAGE}?nomor=1"), sent.header("location").replace("nomor=1", "nomor=999")] {
+        assert!(!browser.get(&unproven).await.text.contains("tersimpan"), "{unproven}");
+    }
     let page = browser.get(sent.header("location")).await;
     assert!(page.text.contains("Laporan nomor 1 tersimpan"));
     let reviewer = world.token("pembaca").await;
@@ -53,6 +52,37 @@ async fn complaint_form_keeps_user_input_after_an_error() {
 }
 
 #[tokio::test]
+async fn refusals_speak_to_a_reader_and_do_not_use_up_the_rate_limit() {
+    let world = World::reported().await;
+    let mut browser = Browser::new(&world.officer);
+    let outdated = browser.get(PAGE).await;
+    let mut correction = tally(&form());
+    correction["reason"] = "salah ketik".into();
+    assert_eq!(world.put(&world.token("petugas").await, STATION, 1, &correction).await.status, 200);
+    let current = browser.get(PAGE).await;
+    let long = "\u{201c}".repeat(170);
+    let cases: [(_, &[_], _); 5] = [
+        (&current, &[("jenis", "")], "Pilih jenis kesalahannya"),
+        (&current, &[("jenis", "wrong_number")], "Pilih kotak yang angkanya salah"),
+        (&current, &[("jenis", "other"), ("teks", &long)], "sedikitnya 4 huruf"),
+        (
+            &current,
+            &[("jenis", "wrong_number"), ("kotak", "/votes/100025"), ("angka", "5000")],
+            "paling besar",
+        ),
+        (&outdated, &[("jenis", "wrong_station")], "baru saja berubah"),
+    ];
+    for (page, fields, message) in cases {
+        let refused = browser.answer(page, (PAGE, "jenis"), fields).await;
+        assert!(refused.text.contains(message), "{message}: {}", refused.text);
+    }
+    for _ in 0..api_contract::limits::COMPLAINTS_PER_ADDRESS_MAX {
+        let fields = [("jenis", "other"), ("teks", "disalin\u{200e} dari pesan")];
+        assert_eq!(browser.fill(PAGE, (PAGE, "jenis"), &fields).await.status, 303);
+    }
+}
+
+#[tokio::test]
 async fn cross_site_complaint_is_403() {
     let world = World::reported().await;
     let mut browser = Browser::new(&world.officer);
@@ -67,7 +97,7 @@ async fn cross_site_complaint_is_403() {
     assert_eq!(submit(&mut other).await.status, 403, "another browser's proof");
     assert_eq!(submit(&mut browser).await.status, 303);
     // Submitted twice, stored once.
-    assert_eq!(submit(&mut browser).await.header("location"), "/lapor/3175091001087/ppwp?nomor=1");
+    assert!(submit(&mut browser).await.header("location").contains("?nomor=1&"));
 }
 
 #[tokio::test]
