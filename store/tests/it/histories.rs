@@ -13,6 +13,8 @@ use crate::fixture::{entries, machine_with};
 use crate::golden::golden;
 
 const SEEDS: u32 = 48;
+/// The steps on a complaint's text need a stored complaint, which few histories have.
+const SEEDS_WITH_TEXTS: u32 = 480;
 /// Length of a random script in 32-byte blocks. It gives about 150 log entries.
 const SCRIPT_BLOCKS: u32 = 48;
 /// The number of command kinds. Each form step, amendment and transparency log command counts as a separate kind.
@@ -41,7 +43,7 @@ fn kind_of(command: &Command) -> String {
 fn replay(level: u32, memory: StateMemory, round: usize) -> (Vec<u8>, BTreeSet<String>) {
     let mut digest = Sha256::new();
     let mut accepted = BTreeSet::new();
-    for seed in 0..SEEDS {
+    for seed in 0..if level < tally::complaint::TEXTS_LEVEL { SEEDS } else { SEEDS_WITH_TEXTS } {
         let machine = machine_with(memory);
         let proposals = generate(level, seed);
         // Record the state hash after every 12 entries. No apply batch crosses that boundary, whatever the batch size
