@@ -23,10 +23,15 @@ function contest(id, count) {
   return { id, name: "Presiden dan Wakil Presiden", kind: "ppwp", region: "0", regions: ["0"], partial_forms: true, photo_required: false, options: Array.from({ length: count }, option) };
 }
 
-/** Defines a contest, reports one form, and waits until `path` shows it. */
-async function counted(stage, id, count, path) {
+/** Defines a contest, and waits until `path` shows it. Its options can change until it has a form. */
+async function define(stage, id, count, path) {
+  await send(stage, "POST", "master/contests", { contests: [contest(id, count)] });
+  await until(`the contest on ${path}`, async () => (await fetch(stage.public[0] + path)).ok);
+}
+
+/** Reports one form, and waits until `path` shows it. */
+async function report(stage, id, count, path) {
   const defined = contest(id, count);
-  await send(stage, "POST", "master/contests", { contests: [defined] });
   const form = numbers(Object.fromEntries(defined.options.map(({ id, order }) => [id, order === 2 ? 20 : 1 + (order % 7)])));
   await send(stage, "PUT", `tallies/${id}/${VILLAGE}001`, { form, confirm: [], reason: null, attachments: [], observed_at: null }, { "if-none-match": "*" });
   await until(`the form on ${path}`, async () => (await (await fetch(stage.public[0] + path)).text()).includes("Data per"));
@@ -64,7 +69,8 @@ async function televisionHoldsAnyBallot(stage) {
   const { page } = reader;
   for (const count of [2, 4, 5, 8, 18, 24, 30]) {
     const id = `uji-${count}`;
-    await counted(stage, id, count, `/layar/${id}/0`);
+    await define(stage, id, count, `/layar/${id}/0`);
+    await report(stage, id, count, `/layar/${id}/0`);
     if (count === 4) {
       await amend(stage, { action: "disqualify_option", contest: id, option: "2" });
       await until("the disqualification", async () => (await (await fetch(`${reader.base}/layar/${id}/0`)).text()).includes("Dibatalkan"));
@@ -109,7 +115,7 @@ async function catchesUp(stage, reader, path, words) {
 
 async function openPagesFollowMasterData(stage) {
   const paths = [`/ubah/${VILLAGE}`, "/layar/ubah/0", `/tps/${VILLAGE}001/ubah`];
-  await counted(stage, "ubah", 4, paths[0]);
+  await define(stage, "ubah", 4, paths[0]);
   const readers = [];
   for (const path of paths) readers.push(await opened(stage, path));
   const { page } = readers[0];
@@ -117,6 +123,7 @@ async function openPagesFollowMasterData(stage) {
   await amend(stage, { action: "move_station", station: `${VILLAGE}002`, to: "3101011002900" });
   await passes(page, "a table without the station", async () => (await page.locator(`#baris a[href*="${VILLAGE}002"]`).count()) === 0);
   await amend(stage, { action: "correct_contest", definition: contest("ubah", 5) });
+  await report(stage, "ubah", 5, paths[0]);
   for (const [place, path] of paths.entries()) await catchesUp(stage, readers[place], path, "5MUHAMMAD");
   await passes(page, "five pairs", async () => (await page.locator("thead .number").count()) === 5);
   equal(await page.locator("#baris tr").first().locator("th, td").count(), await page.locator("thead:has(.sort) th").count(), "cells under the headings");
@@ -126,11 +133,12 @@ async function openPagesFollowMasterData(stage) {
 }
 
 async function kioskFollowsMasterData(stage) {
-  await counted(stage, "layani", 4, "/layar/layani/0");
+  await define(stage, "layani", 4, "/layar/layani/0");
   const reader = await opened(stage, "/kios?contest=layani");
   const { page } = reader;
   await page.locator(".options li").nth(3).waitFor();
   await amend(stage, { action: "correct_contest", definition: { ...contest("layani", 5), name: "Nama baru" } });
+  await report(stage, "layani", 5, "/layar/layani/0");
   const began = await page.evaluate(() => Date.now());
   await until("the change on the server", async () => (await (await fetch(`${reader.base}/api/v1/results/layani/0`)).json()).contestants.length === 5);
   await page.clock.setSystemTime(began + 61_000);
