@@ -152,28 +152,30 @@ async function formsReturnOnceEach(stage) {
 }
 
 /** A JPEG of noise, which no encoder can make small. */
-function noise(page) {
-  return page.evaluate(async () => {
+function noise(page, seed) {
+  return page.evaluate(async (first) => {
     const canvas = new OffscreenCanvas(1200, 1200);
     const image = new ImageData(1200, 1200);
-    let state = 1;
+    let state = first;
     image.data.forEach((_, place) => (image.data[place] = place % 4 === 3 ? 255 : (state = (state * 48271) % 2147483647) % 256));
     canvas.getContext("2d").putImageData(image, 0, 0);
     return [...new Uint8Array(await (await canvas.convertToBlob({ type: "image/jpeg", quality: 0.7 })).arrayBuffer())];
-  }).then((bytes) => Buffer.from(bytes));
+  }, seed).then((bytes) => Buffer.from(bytes));
 }
 
 async function aFullPhoneGivesUpItsCopies(stage) {
   const [old, fresh] = stage.stations.slice(-2);
   const phone = await phoneOn(stage);
-  const large = await noise(phone.page);
+  // The phone keeps one copy of equal photos.
+  const sentPhotos = [await noise(phone.page, 1), await noise(phone.page, 2), await noise(phone.page, 3)];
+  const [large] = sentPhotos;
   // Room for the app and five photos. Chromium caches the free space, so the quota is set before the first write.
   const session = await phone.context.newCDPSession(phone.page);
   await session.send("Storage.overrideQuotaForOrigin", { origin: phone.base, quotaSize: 6 * large.length });
   await signedIn(phone, stage.officer);
   await phone.blankForm(PPWP, old);
   await phone.fillIn(form(46));
-  for (let count = 0; count < 3; count += 1) await add(phone, large);
+  for (const photo of sentPhotos) await add(phone, photo);
   await phone.readBack();
   await phone.send();
   await phone.shows("foto sudah diterima");

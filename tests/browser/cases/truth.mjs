@@ -82,6 +82,11 @@ async function correctionKeepsThePhotosThatItDoesNotReplace(stage) {
   await other.shows("3 foto sudah diterima");
   equal((await photosOf(stage, station)).map((hash) => second.indexOf(hash)), [1, 2, -1], "the places of the second photos");
   await other.close();
+
+  const options = { token: await stage.token(0, stage.admin), headers: { "idempotency-key": randomUUID() }, body: { reason: "Foto KTP" } };
+  equal((await stage.call(0, "POST", `/api/v1/attachments/${second[1]}/withdrawal`, options)).status, 204, "the withdrawal");
+  await phone.page.reload();
+  await until("the end of the withdrawn photo's copy", async () => !(await phone.stored("photos")).some(({ sha256 }) => sha256 === second[1]));
   await phone.close();
 }
 

@@ -72,7 +72,7 @@ async function closedAppSendsItsQueue(stage) {
   await until("the worker", () => phone.page.evaluate(async () => (await navigator.serviceWorker.getRegistrations()).some(({ active }) => active?.scriptURL.includes("sender.js"))));
   await phone.page.evaluate(() => {
     globalThis.syncs = [];
-    SyncManager.prototype.register = async (tag) => globalThis.syncs.push(tag);
+    globalThis.SyncManager.prototype.register = async (tag) => globalThis.syncs.push(tag);
   });
   stage.door.shut();
   await phone.send();

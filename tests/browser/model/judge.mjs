@@ -123,7 +123,7 @@ export class Judge {
     if (view.receipt) assert.ok(view.isAccepted && page.history.some(({ index }) => index === view.receipt.receipt.index), "form lost: the server lacks the receipt, and the screen does not say so");
     const step = page.history.filter(({ kind }) => kind === "hold" || kind === "release").at(-1);
     if (step?.kind === "hold") assert.ok(view.holdReasons.includes(step.reason), "the hold's reason is not shown");
-    const photos = this.story.app.photographed(form)?.photos;
+    const photos = this.story.app.photoReceiptOf(form)?.photos;
     const hasLaterPaper = page.history.some(({ count_kind, index }) => count_kind === "recount" && index > photos?.index);
     if (photos?.state === "attached" && !hasLaterPaper) assert.deepEqual(photos.ids.map((id) => this.photoIds.get(id) ?? id).filter((id) => !this.photosOf(page).includes(id)), [], "false claim: photos are shown as received");
   }

@@ -9,8 +9,8 @@ const HOUR_MS = 60 * 60 * 1000;
 const CLOCK_OFFSETS_MS = [0, 0, 0, -HOUR_MS, -24 * HOUR_MS, 8 * 24 * HOUR_MS, 365 * 24 * HOUR_MS];
 /** The weight of each action. */
 const ACTIONS = {
-  type: 5, photograph: 3, dropPhoto: 1, closeForm: 2, send: 6, enter: 5, takeBack: 1, discard: 1, resolve: 4, sms: 1, weakSignal: 6, slowRead: 2,
-  goodSignal: 3, toggleNetwork: 2, setClock: 1, loseSession: 0.5, otherForm: 1, hold: 1, release: 1,
+  type: 5, photograph: 3, dropPhoto: 1, closeForm: 2, send: 3, enter: 4, persist: 8, takeBack: 1, discard: 1, resolve: 3, sms: 1, weakSignal: 4,
+  slowRead: 2, goodSignal: 3, toggleNetwork: 2, setClock: 1, loseSession: 0.5, otherForm: 1, hold: 1, release: 1,
 };
 
 /** Returns a function that gives the same fractions for the same name. */
@@ -44,8 +44,8 @@ export class Story {
   async view() {
     const { app, work } = this;
     const phase = await app.currentPhase();
-    const isSignedIn = Boolean((await app.read("meta", "session")).token);
-    return { ...app.viewOf(await this.form(), { phase, listed: await app.listedKept(work), isSignedIn }), isRehearsing: app.isRehearsing(phase) };
+    const account = await app.read("meta", "session");
+    return { ...app.viewOf(await this.form(), { phase, listed: await app.listedKept(work), account }), isRehearsing: app.isRehearsing(phase) };
   }
 
   /** Runs one action in this phone's turn, and checks the promises. */
@@ -57,7 +57,7 @@ export class Story {
   }
 
   signIn(token = this.world.tokens.officer) {
-    return this.app.write("meta", { id: "session", username: this.work.account, role: "officer", token });
+    return this.app.write("meta", { id: "session", username: this.work.account, role: "officer", token, unchecked: true });
   }
 
   /** The server no longer knows the token. */
@@ -148,6 +148,11 @@ export class Story {
     await this.send();
   }
 
+  /** The officer finds a signal, does what the screen asks, and sends a form. */
+  async persist() {
+    for (const action of ["goodSignal", "resolve", "enter", this.pick(["goodSignal", "goodSignal", "weakSignal"])]) await this.act(action);
+  }
+
   takeBack() {
     return this.app.dispatch(this.work, { type: "taken-back" });
   }
@@ -170,9 +175,9 @@ export class Story {
     } else if (write?.problem?.code === "stale-revision") {
       if (await app.refreshForm(work)) await app.dispatch(work, { type: "rebased" });
     } else if (lost?.lost.again && !isRehearsing) {
-      await app.dispatch(work, { type: "lost-form-reopened", contest: world.contest });
+      await app.reopenAsDraft(await this.form(), "lost-form-reopened", world.contest);
     } else {
-      await app.dispatch(work, { type: "refused-photos-reopened", contest: world.contest });
+      await app.reopenAsDraft(await this.form(), "refused-photos-reopened", world.contest);
     }
   }
 
@@ -239,7 +244,7 @@ export class Story {
 
   async hasWork() {
     const form = await this.form();
-    return this.app.isPending(form) || (await this.view()).isChecking || this.app.photographed(form)?.photos.state === "waiting";
+    return this.app.isPending(form) || (await this.view()).isChecking || this.app.photoReceiptOf(form)?.photos.state === "waiting";
   }
 
   async other(method, suffix, body) {

@@ -88,8 +88,8 @@ test("a correction sends its reason without a confirmation; a first form sends n
 
 /** Queues a draft as an older app does when it uploads the photo first. In the state "sent", the body names the photo. */
 async function queuedWithUploadFirst(draft, state) {
-  await write("photos", { id: "foto", sha256: PHOTO, bytes: new ArrayBuffer(3), type: "image/jpeg" });
   await enqueue(draft, FORM);
+  await write("photos", { id: "foto", sha256: PHOTO, bytes: new ArrayBuffer(3), type: "image/jpeg" });
   const item = { ...(await queued(draft)), photos: ["foto"], state, body: null, key: null };
   const sealed = { body: JSON.stringify({ ...item.content, attachments: [PHOTO] }), key: "kunci lama", photo_bytes: 3 };
   await write("queue", state === "sent" ? { ...item, ...sealed } : item);
@@ -135,7 +135,7 @@ test("another officer's equal form does not remove an older app's photos from th
   await drain();
   assert.equal(await queued(draft), null);
   const [{ late, photos }] = await receiptsOf(draft);
-  assert.deepEqual([late, photos], [true, { ids: ["foto"], state: "attached", bytes: 3 }]);
+  assert.deepEqual([late, photos], [true, { ids: ["foto"], state: "attached", bytes: 3, names: { foto: PHOTO } }]);
 });
 
 test("a form does not wait behind a refused form", async () => {

@@ -17,18 +17,18 @@ export function retryAfterMs(header, now = Date.now()) {
   return Number.isFinite(ms) ? Math.min(Math.max(0, ms), LONGEST_MS) : 0;
 }
 
-/** Describes a failed attempt for `postponed`. */
+/** Describes a failed attempt for `withBackoff`. */
 export function failure(retryAfterMs = 0) {
   return { now: Date.now(), chance: Math.random(), retryAfterMs };
 }
 
 /** The retry fields after one more failure. */
-export function postponed(retry, { now, chance, retryAfterMs }) {
+export function withBackoff(retry, { now, chance, retryAfterMs }) {
   const failures = (retry.failures ?? 0) + 1;
   return { failures, asked_until: now + retryAfterMs, not_before: now + waitMs(failures, retryAfterMs, chance) };
 }
 
 /** Cancels the backoff, but not a Retry-After. A wait longer than any of those was stored while the clock was wrong. */
-export function hurried({ asked_until = 0 }, now) {
+export function withoutBackoff({ asked_until = 0 }, now) {
   return { not_before: asked_until - now > LONGEST_MS ? 0 : asked_until };
 }

@@ -11,7 +11,7 @@ pub(super) type Module<'a> = (&'a str, &'a str);
 
 /// Returns one module with the exports of all.
 pub(super) fn join(modules: &[Module<'_>]) -> String {
-    let mut joined = Joined { modules, added: Vec::new(), text: String::new() };
+    let mut joined = Output { modules, added: Vec::new(), text: String::new() };
     for module in modules {
         joined.add(*module);
     }
@@ -26,13 +26,13 @@ pub(super) fn redirect_imports(script: &str, modules: &[Module<'_>]) -> String {
     modules.iter().fold(script.to_owned(), redirect)
 }
 
-struct Joined<'a> {
+struct Output<'a> {
     modules: &'a [Module<'a>],
     added: Vec<&'a str>,
     text: String,
 }
 
-impl<'a> Joined<'a> {
+impl<'a> Output<'a> {
     /// Adds a module after those that it imports.
     fn add(&mut self, (name, source): Module<'a>) {
         if self.added.contains(&name) {

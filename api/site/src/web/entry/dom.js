@@ -20,18 +20,18 @@ export function announce(text) {
 }
 
 /** A repeated tap comes within this time. */
-const SHIELD_MS = 700;
+const SECOND_TAP_MS = 700;
 let lastTap = null;
 globalThis.addEventListener?.("pointerup", (event) => (lastTap = event), true);
 
 /** Covers the place of the last tap for a moment, so that a second tap does not hit what has just appeared there. */
-export function shield() {
+export function blockSecondTap() {
   if (!lastTap) return;
   const cover = h("div", { class: "shield" });
   Object.assign(cover.style, { left: `${lastTap.clientX}px`, top: `${lastTap.clientY}px` });
   lastTap = null;
   document.body.append(cover);
-  setTimeout(() => cover.remove(), SHIELD_MS);
+  setTimeout(() => cover.remove(), SECOND_TAP_MS);
 }
 
 /** Shows a screen, sets the tab's title and focuses the heading. */
@@ -42,7 +42,7 @@ export function show(title, ...children) {
   document.getElementById("kabar").textContent = "";
   document.title = `${title} - Entri C.Hasil`;
   scrollTo(0, 0);
-  shield();
+  blockSecondTap();
   heading.focus({ preventScroll: true });
   return main;
 }
@@ -81,7 +81,7 @@ export function askingButton(text, question, words, yes, action) {
     const go = button(yes, action, { class: "danger" });
     const paragraphs = (await words()).map((one) => h("p", {}, one));
     place.replaceChildren(notice("warn", question, paragraphs, h("div", { class: "actions" }, go, button("Batal", () => place.replaceChildren(ask)))));
-    shield();
+    blockSecondTap();
     go.focus();
   });
   place.append(ask);

@@ -1,9 +1,22 @@
 // An open form: the screen's copy of the draft, which is saved a moment after each change.
 
+import { photoIds } from "./form-state.js";
 import { dispatch } from "./forms.js";
+import { photosOf } from "./photos.js";
 import { openDraft } from "./step-draft.js";
 
 const SAVE_MS = 250;
+
+/**
+ * Makes a draft of a lost form, or of refused photos.
+ * @param {import("./form-state.js").FormState} form
+ * @param {"lost-form-reopened" | "refused-photos-reopened"} type
+ * @param {any} contest
+ */
+export async function reopenAsDraft(form, type, contest) {
+  const onPhone = (await photosOf(photoIds(form))).map((/** @type {{id: string}} */ { id }) => id);
+  return dispatch(form.work, { type, contest, onPhone });
+}
 
 export class Editor {
   /** Whether the officer has changed anything since the form was opened. */

@@ -1,7 +1,7 @@
 // The photos of a draft: taken or chosen, enlarged, turned, removed. A correction also shows those that it keeps.
 
 import { announce, button, h, notice } from "./dom.js";
-import { earlierPhotos, photosAfter } from "./form-state.js";
+import { earlierPhotos, correctedPhotos } from "./form-state.js";
 import { blobOf, isHeic, photosOf, take, turn } from "./photos.js";
 import { getPhoto } from "./server.js";
 import { session } from "./session.js";
@@ -22,7 +22,7 @@ import { extraPhotos, missingPhotos, photosMax } from "./shape.js";
  */
 export async function photoOutlook(form, draft, contest) {
   const earlier = earlierPhotos(form, draft.base.revision, draft.count_kind);
-  const ids = photosAfter(earlier.ids, draft);
+  const ids = correctedPhotos(earlier.ids, draft);
   /** @type {Photo[]} */
   const photos = await photosOf(ids);
   // The phone does not know the pages of another phone's photos.

@@ -10,8 +10,10 @@
  * @typedef {{rule: string, severity: string, message: string}} Flag
  * @typedef {{code?: string, title?: string, detail?: string, photo?: string, [field: string]: any}} Problem
  * @typedef {{contest: string, station: string, revision: number, index: number, at: string, digest: string}} Receipt
- * @typedef {{kind: string, revision: number, index: number, at: string, digest: string, reason: string | null, count_kind?: string}} HistoryEntry
- * @typedef {{state: string, revision: number, form: Numbers | null, flags: Flag[], history: HistoryEntry[], attachments: {sha256: string}[]}} Page
+ * @typedef {{kind: string, revision: number, index: number, at: string, digest: string, reason: string | null, count_kind?: string,
+ *   attachments?: {sha256: string, url: string | null}[]}} HistoryEntry A photo without `url` is withdrawn.
+ * @typedef {{state: string, revision: number, form: Numbers | null, flags: Flag[], history: HistoryEntry[],
+ *   attachments: {sha256: string}[], rehearsal?: boolean}} Page
  * @typedef {{failures: number, not_before: number, asked_until?: number}} Retry `asked_until` is the end of a Retry-After.
  */
 
@@ -181,7 +183,7 @@ export const pageIndex = ({ page }) => page?.index ?? page?.value.history.at(-1)
  * The newest receipt whose photos are on the server or on their way.
  * @type {(form: FormState) => Acceptance | undefined}
  */
-export const photographed = ({ receipts }) => receipts.filter((record) => record.photos && !record.lost).at(-1);
+export const photoReceiptOf = ({ receipts }) => receipts.filter((record) => record.photos && !record.lost).at(-1);
 
 /**
  * The newest form that the phone knows.
@@ -203,12 +205,12 @@ export function baseOf(form) {
  */
 export function earlierPhotos(form, baseRevision, countKind) {
   if (baseRevision === 0 || isIrregular(countKind)) return { ids: [], names: {}, kept: [], dropped: [] };
-  const record = photographed(form);
+  const record = photoReceiptOf(form);
   const { state, ids = [], names = {}, kept = [], dropped = [], index = record?.receipt.index ?? 0 } = record?.photos ?? {};
   if (state === "waiting") return { ids, names, kept, dropped };
   if (state === "attached" && index > pageIndex(form)) return { ids, names, kept: ids, dropped };
   const isAnnulled = form.receipts.some(({ copy, receipt }) => isIrregular(copy?.count_kind) && receipt.index > pageIndex(form));
-  const listed = identified(isAnnulled ? [] : (form.page?.value.attachments ?? []).map(({ sha256 }) => sha256), names);
+  const listed = identifyPhotos(isAnnulled ? [] : (form.page?.value.attachments ?? []).map(({ sha256 }) => sha256), names);
   return { ...listed, kept: listed.ids, dropped: dropped.filter((name) => !Object.values(listed.names).includes(name)) };
 }
 
@@ -217,7 +219,7 @@ export function earlierPhotos(form, baseRevision, countKind) {
  * @param {string[]} hashes
  * @param {Record<string, string>} known The hashes of the phone's own photos.
  */
-export function identified(hashes, known) {
+export function identifyPhotos(hashes, known) {
   const ids = hashes.map((hash) => Object.keys(known).find((id) => known[id] === hash) ?? hash);
   return { ids, names: Object.fromEntries(ids.map((id, position) => [id, hashes[position]])) };
 }
@@ -227,7 +229,7 @@ export function identified(hashes, known) {
  * @param {string[]} earlier
  * @param {{photos: string[], replaced?: Record<string, string | null>}} correction
  */
-export function photosAfter(earlier, { photos, replaced = {} }) {
+export function correctedPhotos(earlier, { photos, replaced = {} }) {
   const staying = earlier.flatMap((id) => (id in replaced ? (replaced[id] ?? []) : id));
   return [...new Set([...staying, ...photos])];
 }

@@ -3,23 +3,24 @@
 // Invariant: a form is called accepted only if the newest answer that the phone has seen shows it, and nothing has put
 // that answer in doubt.
 
-import { awaitsCheck, isPending, pageIndex, partial, photographed } from "./form-state.js";
+import { awaitsCheck, isPending, pageIndex, partial, photoReceiptOf } from "./form-state.js";
 import { LOST, photoWords, stateKind, stateWords, waitingWords } from "./texts.js";
 import { grouped } from "./words.js";
 
 /**
  * @import { Acceptance, Flag, FormState, HistoryEntry } from "./form-state.js"
- * @typedef {{state: string, revision: number, index: number, flags?: Flag[], history?: HistoryEntry[], isPartial?: boolean}} Standing
+ * @typedef {{state: string, revision: number, index: number, flags?: Flag[], history?: HistoryEntry[], isPartial?: boolean}} ServerState
  * What the server had at a log index.
- * @typedef {{phase: import("./phase.js").Phase, listed?: Standing, isSignedIn: boolean}} Surroundings
+ * @typedef {{phase: import("./phase.js").Phase, listed?: ServerState,
+ *   account: {token: string | null, unchecked?: boolean} | null}} ViewInput
  * `listed` is the station's line in the account's list.
  */
 
 /**
  * @typedef {object} FormView
  * @property {{kind: string, label: string}} chip The state in the list of stations.
- * @property {Standing} server
- * @property {boolean} isSure Whether the phone can vouch for `server`. A lost session may mean a restore.
+ * @property {ServerState} server
+ * @property {boolean} isSure Whether `server` is beyond doubt. A lost session may mean a restore.
  * @property {boolean} isChecking
  * @property {Acceptance} [receipt] The last receipt, unless it is void.
  * @property {boolean} isAccepted Whether the server has the form of that receipt.
@@ -35,17 +36,22 @@ export const hasForm = (state) => !["absent", "withdrawn", "unknown"].includes(s
 
 /**
  * @param {FormState} form
- * @param {Surroundings} surroundings
+ * @param {ViewInput} input
  * @returns {FormView}
  */
-export function viewOf(form, { phase, listed, isSignedIn }) {
+export function viewOf(form, { phase, listed, account }) {
+  const isSignedIn = Boolean(account?.token);
+  // The server may have been restored between two sessions, or may still be rehearsing.
+  const awaitsStatus = Boolean(account?.unchecked || phase.passed);
+  // Release 0.5.0 stored no index, and kept its list after a rehearsal.
+  const isVoid = listed?.index === 0 && phase.ended && hasForm(listed.state);
   const last = form.receipts.at(-1);
   const receipt = last?.lost ? undefined : last;
-  const isChecking = last !== undefined && awaitsCheck(last, phase.origin);
-  const server = standingOf(form, isChecking ? undefined : receipt, listed);
-  const isSure = isSignedIn && !isChecking;
+  const isChecking = last !== undefined && (awaitsStatus || awaitsCheck(last, phase.origin));
+  const server = serverStateOf(form, isChecking ? undefined : receipt, isVoid ? undefined : listed);
+  const isSure = isSignedIn && !isChecking && !awaitsStatus;
   const isAccepted = receipt !== undefined && isSure && hasForm(server.state) && server.revision >= receipt.receipt.revision;
-  const waiting = photographed(form)?.photos;
+  const waiting = photoReceiptOf(form)?.photos;
   const photos = waiting && isAccepted ? photoWords(waiting) : undefined;
   const lastStep = server.history?.filter(({ kind }) => kind === "hold" || kind === "release").at(-1);
   const byRule = (server.flags ?? []).filter(({ severity }) => severity === "hold").map(({ message }) => message);
@@ -56,14 +62,14 @@ export function viewOf(form, { phase, listed, isSignedIn }) {
 }
 
 /**
- * The newest of what the list, the form's page and the receipt say.
+ * The newest of the list's line, the form's page and the receipt.
  * @param {FormState} form
  * @param {Acceptance | undefined} record
- * @param {Standing | undefined} listed
- * @returns {Standing}
+ * @param {ServerState | undefined} listed
+ * @returns {ServerState}
  */
-function standingOf(form, record, listed) {
-  /** @type {Standing[]} */
+function serverStateOf(form, record, listed) {
+  /** @type {ServerState[]} */
   const known = [];
   const page = form.page?.value;
   if (page) known.push({ ...page, index: pageIndex(form), isPartial: partial(page.form) });

@@ -27,10 +27,10 @@ const byAge = (left, right) => left.kept_at - right.kept_at;
 export const emptyForm = ({ account, contest, station, kind }) => ({ work: { account, contest, station, kind }, draft: null, write: null, receipts: [], page: null });
 
 /** @type {<T>(work: (stores: Stores) => Promise<T>) => Promise<T>} */
-const reading = (work) => transact(STORES, work, "readonly");
+const readOnly = (work) => transact(STORES, work, "readonly");
 
 /** @type {(work: Work) => Promise<FormState>} */
-export const readForm = (work) => reading((stores) => load(stores, work));
+export const readForm = (work) => readOnly((stores) => load(stores, work));
 
 /** @type {() => Promise<Phase>} */
 export const storedPhase = () => transact(["meta"], loadPhase, "readonly");
@@ -50,7 +50,7 @@ export const receiptsOf = (account) => readAll("receipts", account && `${account
  * @returns {Promise<Map<string, FormState>>}
  */
 export function readForms(account) {
-  return reading(async (stores) => {
+  return readOnly(async (stores) => {
     const forms = await loadAll(stores, `${account}|`);
     for (const page of await stores.answers.all(`${account}|/stations/`)) {
       if (!page.value.history) continue;
@@ -70,7 +70,7 @@ export function readForms(account) {
  * @returns {Promise<FormState>}
  */
 export async function dispatch(work, event, photo) {
-  // `transact` deletes no photo to make room for a cached read.
+  // `transact` deletes no photo to free space for a cached read.
   const names = event.type === "read" ? [...STORES].reverse() : STORES;
   const [before, after] = await transact(names, async (/** @type {Stores} */ stores) => {
     const form = await load(stores, work);
@@ -114,9 +114,14 @@ async function loadPhase({ meta }) {
 }
 
 /** @type {(stores: Stores, work: Work) => Promise<FormState>} */
-async function load({ drafts, queue, receipts, answers }, work) {
+async function load({ drafts, queue, receipts, answers, photos }, work) {
   const id = workId(work);
   const [draft = null, write = null, page = null, all] = await Promise.all([drafts.get(id), queue.get(id), answers.get(pageId(work)), receipts.all(`${id}|`)]);
+  // Release 0.5.0 stored a photo's hash only with the photo.
+  for (const { photos: set } of all.filter((record) => record.photos && !record.photos.names)) {
+    const stored = await Promise.all(set.ids.map((/** @type {string} */ photo) => photos.get(photo)));
+    set.names = Object.fromEntries(stored.filter((photo) => photo?.sha256).map((photo) => [photo.id, photo.sha256]));
+  }
   return { ...emptyForm(work), draft, write, page, receipts: all.sort(byAge) };
 }
 
@@ -158,7 +163,7 @@ async function save({ drafts, queue, receipts, answers, photos }, before, after)
 }
 
 /**
- * Forgets what the server has said about forms. The lists stay, because they lead to the stations without a signal.
+ * Forgets the cached states of forms. The lists stay, because they lead to the stations without a signal.
  * @param {Stores} stores
  * @param {string} state
  */

@@ -46,7 +46,7 @@ export function stepPhase(known, event) {
   if (!isRestored && index < known.index) return { phase: known, events: [] };
   /** @type {PhaseChange["events"]} */
   const events = since || endedAt ? [{ type: "status", since, endedAt, index }] : [];
-  // The server's word counts if the poll day has moved, or the phone has passed it too early.
+  // The server decides if the poll day has moved, or the phone has passed it too early.
   const hasPassedEarly = known.passed === "declared" || (known.passed && event.isClockWrong);
   const isSame = known.since === since && (!since || (known.until === until && !hasPassedEarly));
   const phase = { ...known, origin, site, demo, ended_at: endedAt, ...(isRestored && { index: 0 }), ...(!isSame && { since, until, index, passed: false, ended: !since }) };

@@ -14,7 +14,7 @@ import { verdict } from "./verdict.js";
 
 /**
  * @import { Acceptance, Page, Photos, Problem } from "./form-state.js"
- * @typedef {Acceptance & {photos: Photos}} Waiting
+ * @typedef {Acceptance & {photos: Photos}} PhotoJob
  */
 
 /**
@@ -22,36 +22,36 @@ import { verdict } from "./verdict.js";
  * @param {string} account
  */
 export async function waitingPhotos(account) {
-  return /** @type {Waiting[]} */ ((await receiptsOf(account)).filter((record) => record.photos?.state === "waiting" && !record.lost));
+  return /** @type {PhotoJob[]} */ ((await receiptsOf(account)).filter((record) => record.photos?.state === "waiting" && !record.lost));
 }
 
 /**
  * Returns the receipt if its photos still wait.
- * @param {Waiting} record
+ * @param {PhotoJob} record
  * @param {import("./step-receipts.js").PhotoEvent} event
  */
 async function note(record, event) {
   const now = (await dispatch(record, { ...event, record })).receipts.find(({ id }) => id === record.id);
-  return now?.photos?.state === "waiting" && now.origin === record.origin ? /** @type {Waiting} */ (now) : undefined;
+  return now?.photos?.state === "waiting" && now.origin === record.origin ? /** @type {PhotoJob} */ (now) : undefined;
 }
 
 /**
  * Counts a failure.
- * @param {Waiting} record
+ * @param {PhotoJob} record
  * @param {{retryAfterMs?: number, body?: Problem} | null} [answer]
  */
 export async function postponePhotos(record, answer) {
   await note(record, { type: "photos-postponed", failure: failure(answer?.retryAfterMs), why: answer?.body?.code ?? "silence" });
 }
 
-/** @type {(record: Waiting, token: string) => ReturnType<typeof get>} */
+/** @type {(record: PhotoJob, token: string) => ReturnType<typeof get>} */
 const readPage = ({ station, contest }, token) => get(`/stations/${station}/${contest}`, token);
 /** @type {(page: Page) => string[]} */
 const hashesOf = ({ attachments }) => attachments.map(({ sha256 }) => sha256);
 
 /**
  * Sends the photos of one receipt. Returns "sign-in" if the session has ended.
- * @param {Waiting} waiting
+ * @param {PhotoJob} waiting
  * @param {string} token
  */
 export async function sendPhotos(waiting, token) {
@@ -72,7 +72,7 @@ export async function sendPhotos(waiting, token) {
 }
 
 /**
- * @param {Waiting} record
+ * @param {PhotoJob} record
  * @param {string[]} hashes
  * @param {string} token
  */
@@ -88,7 +88,7 @@ async function attach(record, hashes, token) {
   if (next === "sign-in") return "sign-in";
   if (next === "photos") await forgetUnknown(record, hashes, token);
   if (!answer || (next !== "accepted" && next !== "refused")) return postponePhotos(record, answer);
-  if (next === "accepted") return attached(record, hashes, answer.body.receipt.index, answer.body);
+  if (next === "accepted") return markAttached(record, hashes, answer.body.receipt.index, answer.body);
   if (![409, 412].includes(answer.status)) return void (await note(record, { type: "photos-refused", problem: answer.body }));
   // The form has changed: it awaits these photos at a later revision, has them, or needs none.
   const read = await readPage(record, token);
@@ -96,25 +96,25 @@ async function attach(record, hashes, token) {
   const page = read?.body;
   if (!read || !page?.history) return postponePhotos(record, read);
   if (page.flags.some(({ rule }) => rule === PHOTOS_FOLLOW) && page.revision > (revision ?? 0)) await note(record, { type: "photos-moved", revision: page.revision });
-  else if (hashes.every((hash) => hashesOf(page).includes(hash))) await attached(record, hashesOf(page), record.receipt.index, page.revision === record.receipt.revision ? page : record);
+  else if (hashes.every((hash) => hashesOf(page).includes(hash))) await markAttached(record, hashesOf(page), record.receipt.index, page.revision === record.receipt.revision ? page : record);
   else await note(record, { type: "photos-refused" });
   return undefined;
 }
 
 /**
- * @param {Waiting} record
+ * @param {PhotoJob} record
  * @param {string[]} hashes
  * @param {number} index
  * @param {Pick<Page, "state" | "flags">} form
  */
-async function attached(record, hashes, index, { state, flags }) {
+async function markAttached(record, hashes, index, { state, flags }) {
   await note(record, { type: "photos-attached", hashes, index, state, flags });
   await trimCopies();
 }
 
 /**
  * The server lacks one of these photos. The next attempt uploads it again, or leaves it out if that cannot help.
- * @param {Waiting} record
+ * @param {PhotoJob} record
  * @param {string[]} hashes
  * @param {string} token
  */

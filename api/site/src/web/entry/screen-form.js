@@ -78,7 +78,7 @@ function obstacle({ draft, boxes, parties, contest, station, reason, outlook }) 
 }
 
 /** Whether the officer came back to a form that has been sent since. */
-function isSpent({ draft, receipts }) {
+function wasSentSince({ draft, receipts }) {
   if (!draft && history.state?.receipts < receipts.length) return true;
   history.replaceState({ receipts: receipts.length }, "");
   return false;
@@ -90,7 +90,7 @@ export async function formScreen(context) {
   const form = await readForm(work);
   if (!context.alive()) return;
   // A queued write is edited only on request. Returning to this screen does not withdraw it.
-  if (isPending(form) || form.draft?.carried || isSpent(form)) return location.replace(addressOf("tps", work));
+  if (isPending(form) || form.draft?.carried || wasSentSince(form)) return location.replace(addressOf("tps", work));
   const item = form.write;
   const status = h("p", { class: "progress", role: "status" });
   const stop = h("div", { role: "alert" });

@@ -4,7 +4,8 @@ import { follow } from "./bus.js";
 import { observedNow } from "./clock.js";
 import { button, h, notice, show } from "./dom.js";
 import { hope } from "./drain.js";
-import { photographed } from "./form-state.js";
+import { reopenAsDraft } from "./editor.js";
+import { photoReceiptOf } from "./form-state.js";
 import { hasForm, viewOf } from "./form-view.js";
 import { dispatch, readForm } from "./forms.js";
 import { listedKept, refreshForm, stationsLatest } from "./knowledge.js";
@@ -38,10 +39,10 @@ const actions = (...children) => h("div", { class: "actions" }, children);
 
 /**
  * A button that changes the draft, and then opens it.
- * @type {(text: string, context: FormContext, event: () => import("./step.js").FormEvent) => HTMLElement}
+ * @type {(text: string, context: FormContext, change: () => Promise<FormState>) => HTMLElement}
  */
-const opener = (text, { work }, event) => button(text, async () => {
-  const { draft, write } = await dispatch(work, event());
+const opener = (text, { work }, change) => button(text, async () => {
+  const { draft, write } = await change();
   if (draft && write?.state !== "sent") location.hash = addressOf("isi", work);
 });
 
@@ -60,7 +61,7 @@ function writeCard(context, write, isSignedIn, comparison) {
   const { label, detail } = waitingWords(write, isSignedIn);
   const retry = isSignedIn ? button("Coba kirim sekarang", () => hope(true)) : h("a", { class: "button main", href: "#/masuk" }, "Masuk lagi");
   return h("section", { class: "card" }, h("h2", {}, label), h("p", {}, detail), h("p", { class: "hint" }, KEEP_DATA),
-    actions(retry, write.state === "saved" && opener("Ubah isian", context, () => ({ type: "taken-back" }))));
+    actions(retry, write.state === "saved" && opener("Ubah isian", context, () => dispatch(write, { type: "taken-back" }))));
 }
 
 /**
@@ -75,7 +76,7 @@ function draftNotice(context, { carried, observed_at, values }) {
   }
   const facts = [observed_at && `Diisi ${moment(observed_at)}.`, values["/valid"] && `Suara sah ${grouped(values["/valid"])}.`].filter(Boolean).join(" ");
   return notice("warn", "Draf dari masa latihan", h("p", {}, `Isian ini tidak tercatat di server. ${facts} Apakah angkanya dari C.Hasil yang asli?`),
-    actions(discardButton(work, "Hanya latihan, buang"), opener("Hasil asli, periksa dan kirim", context, () => ({ type: "called-real", observedAt: observedNow() }))));
+    actions(discardButton(work, "Hanya latihan, buang"), opener("Hasil asli, periksa dan kirim", context, () => dispatch(work, { type: "called-real", observedAt: observedNow() }))));
 }
 
 /**
@@ -106,8 +107,8 @@ function serverNotice({ server, isSure, receipt, isAccepted, lost, holdReasons, 
  * @param {NonNullable<FormView["photos"]>} words
  */
 function photoNotice(context, form, { kind, label, detail }) {
-  const state = photographed(form)?.photos?.state;
-  const again = opener("Kirim foto sebagai koreksi", context, () => ({ type: "refused-photos-reopened", contest: context.contest }));
+  const state = photoReceiptOf(form)?.photos?.state;
+  const again = opener("Kirim foto sebagai koreksi", context, () => reopenAsDraft(form, "refused-photos-reopened", context.contest));
   return notice(kind, label, detail && h("p", {}, detail), state !== "attached" && actions(state === "refused" ? again : button("Coba kirim foto sekarang", () => hope(true))));
 }
 
@@ -121,9 +122,10 @@ function nodesOf(context, form, view, { isSignedIn, mayResend, comparison, sms }
   const { contest, work } = context;
   const { write, draft } = form;
   const { receipt, lost, photos, next } = view;
-  const resend = lost?.lost?.again && mayResend && !draft && actions(opener("Periksa dan kirim lagi", context, () => ({ type: "lost-form-reopened", contest })));
+  const resend = lost?.lost?.again && mayResend && !draft && actions(opener("Periksa dan kirim lagi", context, () => reopenAsDraft(form, "lost-form-reopened", contest)));
   const old = write ? (receipt ?? lost) : lost;
-  const start = STARTS[next];
+  // Refused photos have their own way to a correction, which keeps them.
+  const start = photos?.kind !== "bad" && STARTS[next];
   return [
     !isSignedIn && !write && expiredNotice(),
     view.isChecking && notice("warn", null, CHECKING),
@@ -149,7 +151,7 @@ export async function outcomeScreen(context) {
     const { write } = await readForm(work);
     const isRead = work.kind === "report" && (await refreshForm(work));
     if (isRead && write?.state === "refused") loaded.conflict = await load("conflict").catch(() => null);
-    // The list may be newer by its index, and yet from data that was put back.
+    // The list may be newer by its index, and yet from before a rollback.
     if (work.kind === "review" || (isRead && ((await listedKept(work))?.index ?? 0) > ((await readForm(work)).page?.index ?? 0))) await stationsLatest(work.contest);
     await draw();
   }
@@ -170,9 +172,9 @@ export async function outcomeScreen(context) {
       Object.assign(loaded, { refusal: write?.key, conflict: null });
       void refresh();
     }
-    const comparison = isConflict && ((page && loaded.conflict?.comparison(work, contest, write, page.value)) || h("p", {}, "Revisi itu belum termuat. Perlu sinyal."));
+    const comparison = isConflict && ((page && loaded.conflict?.comparison(work, contest, write, page.value)) || [h("p", {}, "Revisi itu belum termuat. Perlu sinyal."), button("Coba lagi", refresh)]);
     // A form that is sent during a rehearsal would be deleted with it.
-    const nodes = nodesOf(context, form, viewOf(form, { phase, listed, isSignedIn }), { isSignedIn, mayResend: !isRehearsing(phase), comparison, sms });
+    const nodes = nodesOf(context, form, viewOf(form, { phase, listed, account }), { isSignedIn, mayResend: !isRehearsing(phase), comparison, sms });
     // An unchanged screen stays, with its focus and its open parts.
     const text = [...nodes.map((node) => /** @type {Node} */ (node).textContent), JSON.stringify(write?.sms)].join();
     if (text !== drawn) place.replaceChildren(...nodes);

@@ -1,7 +1,7 @@
 // Every number once more, large and in words, before anything is sent.
 
 import { check } from "./checks.js";
-import { button, h, notice, shield, show } from "./dom.js";
+import { button, h, notice, blockSecondTap, show } from "./dom.js";
 import { drain } from "./drain.js";
 import { COUNT_KINDS } from "./form-kind.js";
 import { photoOutlook } from "./form-photos.js";
@@ -92,7 +92,7 @@ export async function readbackScreen(context) {
       question = false;
       send.textContent = "Ya, kirim";
       stop.replaceChildren(notice("warn", "Semua suara nol", h("p", {}, "Benarkah di kertas tidak ada satu pun suara sah?")));
-      shield();
+      blockSecondTap();
       return;
     }
     // A reading applies to the current revision.

@@ -2,7 +2,7 @@
 
 import { follow } from "./bus.js";
 import { askingButton, button, h, notice, show } from "./dom.js";
-import { awaitsCheck, photographed, workId } from "./form-state.js";
+import { awaitsCheck, photoReceiptOf, workId } from "./form-state.js";
 import { viewOf } from "./form-view.js";
 import { emptyForm, readForms, receiptsOf } from "./forms.js";
 import { ballots, prepare, stationsKept, stationsLatest } from "./knowledge.js";
@@ -123,7 +123,7 @@ export async function stationsScreen(context) {
     const fitting = stations.filter(([one]) => wanted.every((/** @type {string} */ word) => fits(one, word)));
     const busy = new Set(fitting.filter((tasks) => tasks.map(formOf).some(hasWork)));
     fitting.sort((left, right) => Number(busy.has(right)) - Number(busy.has(left)));
-    const items = fitting.slice(0, CARDS_MAX).map((tasks) => card(tasks, (listed) => viewOf(formOf(listed), { phase, listed, isSignedIn }).chip));
+    const items = fitting.slice(0, CARDS_MAX).map((tasks) => card(tasks, (listed) => viewOf(formOf(listed), { phase, listed, account }).chip));
     if (fitting.length > CARDS_MAX) items.push(h("li", { class: "hint" }, `Masih ada ${grouped(fitting.length - CARDS_MAX)} TPS lain; pakai kotak cari.`));
     if (stations.length === 0 && isSignedIn) items.push(h("li", {}, emptyNotice(known ? "empty" : hasAsked ? "failed" : "asking")));
     replaceIfChanged(list, items);
@@ -149,7 +149,7 @@ export async function stationsScreen(context) {
 }
 
 /** @type {(form: FormState) => boolean} */
-const hasWork = (form) => Boolean(form.draft || form.write) || (photographed(form)?.photos?.state ?? "attached") !== "attached";
+const hasWork = (form) => Boolean(form.draft || form.write) || (photoReceiptOf(form)?.photos?.state ?? "attached") !== "attached";
 
 /**
  * Unchanged elements stay, so that they keep the focus.

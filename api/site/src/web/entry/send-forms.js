@@ -23,20 +23,20 @@ export const FORMS_LOCK = "rakit-entri-drain";
 export const PHOTOS_LOCK = "rakit-entri-foto";
 
 /** @type {(username: string) => Promise<import("./form-state.js").Work[]>} */
-const waiting = async (username) => [...(await writesOf(username)).filter(({ state }) => state !== "refused"), ...(await waitingPhotos(username))];
+const waitingWork = async (username) => [...(await writesOf(username)).filter(({ state }) => state !== "refused"), ...(await waitingPhotos(username))];
 
 /**
  * The number of forms, and of sets of photos, that need only a network.
  * @type {(username: string) => Promise<number>}
  */
-export const waitingCount = async (username) => (await waiting(username)).length;
+export const waitingCount = async (username) => (await waitingWork(username)).length;
 
 /**
  * Cancels the backoff of an account's forms and photos.
  * @param {string} username
  */
 export async function hurry(username) {
-  for (const work of await waiting(username)) await dispatch(work, { type: "hurried", now: Date.now() });
+  for (const work of await waitingWork(username)) await dispatch(work, { type: "hurried", now: Date.now() });
 }
 
 /**
@@ -88,7 +88,7 @@ async function refused(write, problem) {
 }
 
 /** @type {(write: Write, outcome: import("./step-write.js").Outcome) => Promise<End>} */
-async function accepted(write, outcome) {
+async function accept(write, outcome) {
   await dispatch(write, { type: "accepted", write, outcome, host: location.host, now: Date.now() });
   await trimCopies();
   return "done";
@@ -127,7 +127,7 @@ async function sendOne(queued, token) {
   if (!answer) return later(write);
   if (end.next === "accepted") {
     const { receipt, state, flags, differences } = answer.body;
-    return accepted(write, { receipt, state, flags: flags ?? [], differences: differences ?? null });
+    return accept(write, { receipt, state, flags: flags ?? [], differences: differences ?? null });
   }
   if (end.next === "stale") return stale(write, end, answer.body, token);
   if (end.next === "sign-in") return "sign-in";
@@ -152,5 +152,5 @@ async function stale(write, end, problem, token) {
   const { contest, station, digest } = write;
   const receipt = { contest, station, revision: entry.revision, index: entry.index, at: entry.at, digest };
   const isNewest = page.revision === entry.revision;
-  return accepted(write, { receipt, state: isNewest ? page.state : "reported", flags: isNewest ? page.flags : [], late: true });
+  return accept(write, { receipt, state: isNewest ? page.state : "reported", flags: isNewest ? page.flags : [], late: true });
 }

@@ -9,8 +9,8 @@ const ID = "session";
 const ATTEMPT = "attempt";
 
 /**
- * {username, role, scope, token, expires_at, signed_in_by, sms}; token is null once the server refuses it. Null before the
- * first sign-in.
+ * {username, role, scope, token, expires_at, signed_in_by, sms, unchecked}; token is null once the server refuses it, and
+ * `unchecked` lasts until its first status. Null before the first sign-in.
  */
 export async function session() {
   return (await read("meta", ID)) ?? null;
@@ -31,7 +31,7 @@ export async function signIn(credential) {
   const answer = await send("POST", "/api/v1/session?app=entry", null, headers, JSON.stringify(credential));
   if (answer?.status === 201 && answer.body?.token) {
     const { token, expires_at, account } = answer.body;
-    await write("meta", { id: ID, ...account, token, expires_at, signed_in_by: credential.code ? "code" : "password" });
+    await write("meta", { id: ID, ...account, token, expires_at, signed_in_by: credential.code ? "code" : "password", unchecked: true });
     await remove("meta", ATTEMPT);
     changed();
   }
@@ -45,6 +45,11 @@ async function amend(token, change) {
     if (now?.token === token) await meta.put({ ...now, ...change });
   });
   changed();
+}
+
+/** Records that the phone has applied a status of this session. */
+export async function noteStatus(token) {
+  if ((await session())?.unchecked) await amend(token, { unchecked: false });
 }
 
 /** Clears a refused token. */

@@ -4,7 +4,7 @@ import { clockIsWrong } from "./clock.js";
 import { dispatchPhase, storedPhase } from "./forms.js";
 import { isRehearsing } from "./phase.js";
 import { get } from "./server.js";
-import { signedOut } from "./session.js";
+import { noteStatus, signedOut } from "./session.js";
 
 /**
  * The phase now. The poll day ends a rehearsal, also without a signal.
@@ -24,7 +24,8 @@ export async function currentPhase() {
 export async function askStatus(token) {
   const answer = token ? await get("/status", token) : null;
   if (answer?.status === 401) await signedOut(token);
-  else if (answer?.status === 200 && answer.body?.index) await dispatchPhase({ type: "status", status: answer.body, isClockWrong: clockIsWrong() });
-  else return false;
+  if (answer?.status !== 200 || !answer.body?.index) return answer?.status === 401;
+  await dispatchPhase({ type: "status", status: answer.body, isClockWrong: clockIsWrong() });
+  await noteStatus(token);
   return true;
 }

@@ -1,7 +1,7 @@
 // The part of `step.js` for the officer's input.
 
 import { canonical } from "./canonical.js";
-import { baseOf, isPending, NO_BASE, photographed, PHOTOS_FOLLOW, reasonFor, workId } from "./form-state.js";
+import { baseOf, isPending, NO_BASE, photoReceiptOf, PHOTOS_FOLLOW, reasonFor, workId } from "./form-state.js";
 import { subtotalsOf, valuesOf } from "./shape.js";
 
 /**
@@ -10,15 +10,16 @@ import { subtotalsOf, valuesOf } from "./shape.js";
  */
 
 /**
- * @typedef {{draft: Draft, contest: any, ends: number}} Editor An open form: its copy of the draft, and `Phase.ends` at its opening.
- * @typedef {{type: "edited", editor: Editor}
- *   | {type: "photo-added", editor: Editor, id: string, position?: number, replaces?: string}
- *   | {type: "photo-removed", editor: Editor, id: string}
- *   | {type: "earlier-photo", editor: Editor, id: string, keep: boolean}
+ * @typedef {{draft: Draft, contest: any, ends: number}} OpenForm A screen's copy of the draft, and `Phase.ends` at its opening.
+ * @typedef {{type: "edited", editor: OpenForm}
+ *   | {type: "photo-added", editor: OpenForm, id: string, position?: number, replaces?: string}
+ *   | {type: "photo-removed", editor: OpenForm, id: string}
+ *   | {type: "earlier-photo", editor: OpenForm, id: string, keep: boolean}
  *   | {type: "discarded"}
  *   | {type: "called-real", observedAt: string | null}
  *   | {type: "rebased"}
- *   | {type: "lost-form-reopened" | "refused-photos-reopened", contest: any}} DraftEvent
+ *   | {type: "lost-form-reopened" | "refused-photos-reopened", contest: any, onPhone: string[]}} DraftEvent
+ * `onPhone` has the photos whose copies are not evicted.
  */
 
 /**
@@ -73,13 +74,13 @@ export function stepDraft(form, event, phase) {
       return { ...form, write: null, draft: { ...draft, base, attempt: (draft.attempt ?? 0) + 1, reason: draft.reason || reasonFor(base.form) } };
     }
     case "lost-form-reopened":
-      return draft ? form : withLostForm(form, event.contest);
+      return draft ? form : withLostForm(form, event);
     case "refused-photos-reopened": {
-      const record = photographed(form);
+      const record = photoReceiptOf(form);
       if (record?.photos?.state !== "refused" || isPending(form)) return form;
       const { ids, kept = [], problem } = record.photos;
       const next = draft ?? { ...openDraft(form, event.contest), confirm: confirmedRules(record) };
-      return { ...form, draft: { ...next, photos: [...new Set([...next.photos, ...ids.filter((id) => id !== problem?.photo && !kept.includes(id))])] } };
+      return { ...form, draft: { ...next, photos: [...new Set([...next.photos, ...ids.filter((id) => id !== problem?.photo && !kept.includes(id) && event.onPhone.includes(id))])] } };
     }
     default:
       return form;
@@ -89,7 +90,7 @@ export function stepDraft(form, event, phase) {
 /**
  * Takes only typed fields from a screen, because its copy of the base and the photos may be out of date.
  * @param {FormState} form
- * @param {Editor} editor
+ * @param {OpenForm} editor
  * @param {Phase} phase
  * @returns {Draft}
  */
@@ -131,14 +132,14 @@ const confirmedRules = ({ confirmed }) => confirmed.filter((rule) => rule !== PH
 /**
  * Turns the last lost form into a draft, which takes over the photos that were lost with it.
  * @param {FormState} form
- * @param {any} contest
+ * @param {{contest: any, onPhone: string[]}} event
  * @returns {FormState}
  */
-function withLostForm(form, contest) {
+function withLostForm(form, { contest, onPhone }) {
   const record = form.receipts.at(-1);
   if (!record?.lost?.again) return form;
   const fresh = freshDraft(form, baseOf(form), contest, record.form);
-  const photos = form.receipts.flatMap(({ lost, photos }) => (lost && photos?.ids.filter((id) => photos.names?.[id] !== id)) || []);
+  const photos = form.receipts.flatMap(({ lost, photos }) => (lost && photos?.ids.filter((id) => onPhone.includes(id))) || []);
   const draft = { ...fresh, photos, confirm: confirmedRules(record), count_kind: record.copy?.count_kind, reason: record.copy?.reason ?? fresh.reason };
   return { ...form, draft, receipts: form.receipts.map((one) => (one.lost && one.photos ? { ...one, photos: null } : one)) };
 }

@@ -1,7 +1,7 @@
 // The part of `step.js` for what follows a receipt: its photos, its proof, and its check after a restore.
 
-import { hurried, postponed } from "./backoff.js";
-import { identified, PHOTOS_FOLLOW } from "./form-state.js";
+import { withoutBackoff, withBackoff } from "./backoff.js";
+import { identifyPhotos, PHOTOS_FOLLOW } from "./form-state.js";
 import { grouped } from "./words.js";
 
 /**
@@ -42,7 +42,7 @@ function stepReceipt(record, event) {
   const { photos } = record;
   const waits = photos?.state === "waiting";
   if (event.type === "news-read") return record.unread ? { ...record, unread: false } : record;
-  if (event.type === "hurried") return waits && (photos.not_before ?? 0) > event.now ? { ...record, photos: { ...photos, ...hurried(photos, event.now) } } : record;
+  if (event.type === "hurried") return waits && (photos.not_before ?? 0) > event.now ? { ...record, photos: { ...photos, ...withoutBackoff(photos, event.now) } } : record;
   if (!("record" in event) || event.record.id !== record.id) return record;
   switch (event.type) {
     case "proof":
@@ -54,9 +54,9 @@ function stepReceipt(record, event) {
       return { ...record, lost: { origin: retry ? null : here, again }, missing: false, outdated: record.outdated || outdated, news, unread: record.unread || news !== record.news };
     }
     case "found":
-      return found(record, event);
+      return markValid(record, event);
     default: {
-      // The answer of an earlier epoch says nothing about a receipt that was checked since.
+      // The answer of an earlier epoch does not apply to a receipt that was checked since.
       if (!waits || event.record.origin !== record.origin) return record;
       const next = { ...record, photos: { ...photos, progress: null, ...photoChange(photos, event) } };
       if (event.type !== "photos-attached") return next;
@@ -80,13 +80,13 @@ function photoChange(photos, event) {
     case "photos-gone":
       return { ids: ids.filter((id) => !event.hashes.includes(names[id])), dropped: [...dropped, ...event.hashes] };
     case "photos-postponed":
-      return { ...postponed(photos, event.failure), why: event.why };
+      return { ...withBackoff(photos, event.failure), why: event.why };
     case "photos-moved":
       return { revision: event.revision };
     case "photos-refused":
       return { state: "refused", problem: event.problem };
     case "photos-attached":
-      return { state: "attached", index: event.index, ...identified(event.hashes, names) };
+      return { state: "attached", index: event.index, ...identifyPhotos(event.hashes, names) };
   }
 }
 
@@ -96,7 +96,7 @@ function photoChange(photos, event) {
  * @param {CheckEvent & {type: "found"}} event
  * @returns {Acceptance}
  */
-function found(record, { here, entry, page, photos = null }) {
+function markValid(record, { here, entry, page, photos = null }) {
   const valid = { ...record, origin: here, lost: null, missing: false, ...(record.lost && { news: null, unread: false }) };
   // A second reading is found by its key.
   if (!entry || !page) return valid;

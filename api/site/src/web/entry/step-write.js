@@ -1,7 +1,7 @@
 // The part of `step.js` for a queued write, from "Kirim" to its receipt or refusal.
 
-import { hurried, postponed } from "./backoff.js";
-import { earlierPhotos, isIrregular, isPending, photosAfter } from "./form-state.js";
+import { withoutBackoff, withBackoff } from "./backoff.js";
+import { earlierPhotos, isIrregular, isPending, correctedPhotos } from "./form-state.js";
 
 /**
  * @import { Acceptance, Draft, Flag, FormState, Photos, Problem, Receipt, Write } from "./form-state.js"
@@ -42,7 +42,7 @@ export function stepWrite(form, event, phase) {
     case "taken-back":
       return write.state === "saved" ? { ...form, write: null } : form;
     case "hurried":
-      return write.not_before > event.now ? changed(hurried(write, event.now)) : form;
+      return write.not_before > event.now ? changed(withoutBackoff(write, event.now)) : form;
     case "sending":
       return changed({ state: "sent" });
     case "not-stored":
@@ -52,11 +52,11 @@ export function stepWrite(form, event, phase) {
     case "sms-opened":
       return changed({ state: "sent", sms: { number: event.number, opened: [...new Set([...(write.sms?.opened ?? []), event.link])] } });
     case "postponed":
-      return changed(postponed(write, event.failure));
+      return changed(withBackoff(write, event.failure));
     case "refused":
       return changed({ state: "refused", problem: event.problem });
     case "accepted":
-      return accepted(form, write, event, phase);
+      return accept(form, write, event, phase);
     default:
       return form;
   }
@@ -70,7 +70,7 @@ export function stepWrite(form, event, phase) {
  * @param {Phase} phase
  * @returns {FormState}
  */
-function accepted(form, write, { outcome, host, now }, { origin, site }) {
+function accept(form, write, { outcome, host, now }, { origin, site }) {
   const { form: numbers, confirm, ...remarks } = write.content;
   const { revision } = outcome.receipt;
   const photos = photosOfReceipt(form, write, revision);
@@ -97,7 +97,7 @@ function accepted(form, write, { outcome, host, now }, { origin, site }) {
 function photosOfReceipt(form, write, revision) {
   if (!write.photos_follow) return write.photos.length > 0 ? { ids: write.photos, state: "attached", bytes: write.photo_bytes } : null;
   const earlier = earlierPhotos(form, write.base_revision, write.content.count_kind);
-  const ids = photosAfter(earlier.ids, write);
+  const ids = correctedPhotos(earlier.ids, write);
   const dropped = [...earlier.dropped, ...Object.keys(write.replaced ?? {}).flatMap((id) => earlier.names[id] ?? [])];
   return { ids, state: "waiting", revision, failures: 0, not_before: 0, names: earlier.names, kept: earlier.kept.filter((id) => ids.includes(id)), dropped };
 }

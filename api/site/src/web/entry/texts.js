@@ -38,7 +38,7 @@ export function roleWords(role) {
 const SCANNER_DOWN = "Pemeriksa virus di server sedang tidak menjawab.";
 export const KEEP_DATA = "Jangan hapus data peramban, dan buka aplikasi ini lagi dalam sehari: yang belum diterima hanya ada di HP ini.";
 export const LOST = "Tanda terima tidak berlaku";
-export const CHECKING = "Data server berubah, dan tanda terima belum diperiksa. Biarkan aplikasi terbuka di tempat yang ada sinyal. Kalau lama, muat ulang aplikasi.";
+export const CHECKING = "Tanda terima belum dicocokkan dengan data server terbaru. Biarkan aplikasi terbuka di tempat yang ada sinyal. Kalau lama, muat ulang aplikasi.";
 
 /** The state of the photos that follow a form: {label, detail, kind}. */
 export function photoWords(photos) {
