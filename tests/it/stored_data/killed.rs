@@ -3,7 +3,6 @@
 use std::fs::{self, File};
 use std::path::Path;
 
-use futures_util::stream::{self, StreamExt as _};
 use kit::node::Node;
 use serde_json::Value;
 use tests::cluster::serve;
@@ -16,8 +15,6 @@ use tokio::process::Command;
 use super::{MOMENT, answers_as, node_on, nodes_on, unpack, unpack_part};
 
 const STRACE: &str = "/usr/bin/strace";
-/// A cluster spends most of its time waiting for an election.
-const CLUSTERS_AT_ONCE: usize = 3;
 
 async fn killed_nodes(release: &Release, folder: &Path) -> (Vec<Node>, Value) {
     let recorded = unpack_part(release, "killed", folder).await;
@@ -113,13 +110,8 @@ async fn survives_kill(release: &Release, is_stopped: bool, call: &str, step: u3
     is_killed
 }
 
-#[tokio::test]
-#[ignore = "needs strace"]
-async fn fixtures_survive_a_kill_at_each_durable_step_of_the_move_to_segments() {
-    require(&[STRACE]);
-    let releases = releases::all();
-    let fixtures = releases.iter().flat_map(|release| [(release, true), (release, false)]);
-    let kill_at_each_step = async |(release, is_stopped): (&Release, bool)| {
+async fn kill_at_each_step(release: &Release) {
+    for is_stopped in [true, false] {
         let mut kills = 0;
         for call in ["fsync", "fdatasync", "/^rename"] {
             let mut step = 1;
@@ -129,6 +121,18 @@ async fn fixtures_survive_a_kill_at_each_durable_step_of_the_move_to_segments() 
             }
         }
         assert!(kills >= 7, "{}: only {kills} steps were found", release.version);
-    };
-    stream::iter(fixtures).for_each_concurrent(CLUSTERS_AT_ONCE, &kill_at_each_step).await;
+    }
+}
+
+#[test]
+#[ignore = "needs strace"]
+fn fixtures_survive_a_kill_at_each_durable_step_of_the_move_to_segments() {
+    require(&[STRACE]);
+    // The clusters mostly wait for elections, so they run at once. Ports are reserved for a thread.
+    std::thread::scope(|scope| {
+        for release in releases::all() {
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+            scope.spawn(move || runtime.block_on(kill_at_each_step(&release)));
+        }
+    });
 }
