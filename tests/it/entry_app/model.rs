@@ -14,8 +14,10 @@ use super::{NEIGHBOUR_VILLAGE, VILLAGE, contests, load_accounts, settings};
 /// The number of stories that share a cluster.
 const STATIONS: u32 = 25;
 const SEEDS: u64 = 50;
+/// Each injected bug must be found within this many seeds.
+const BUG_SEEDS: u64 = 100;
 const PATIENCE_S: u64 = 600;
-const PATIENCE_S_PER_SEED: u64 = 3;
+const PATIENCE_S_PER_SEED: u64 = 10;
 
 fn variable(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |value| value.parse().unwrap())
@@ -25,12 +27,21 @@ fn variable(name: &str, default: u64) -> u64 {
 #[tokio::test]
 #[ignore = "needs Node.js and clamd"]
 async fn app_keeps_its_promises_in_generated_stories() {
+    play("model", variable("RAKIT_MODEL_SEEDS", SEEDS)).await;
+}
+
+#[tokio::test]
+#[ignore = "needs Node.js and clamd"]
+async fn stories_find_each_injected_bug() {
+    play("model-bugs", BUG_SEEDS).await;
+}
+
+async fn play(file: &str, seeds: u64) {
     let scanner = Clamd::start().await.unwrap();
     let environment = vec![scanner.setting()];
     let cluster = Cluster::create(&std::env::temp_dir(), 1, environment.clone(), None).await;
     cluster.load_tables(&regions_csv(&[(VILLAGE.0, STATIONS), NEIGHBOUR_VILLAGE]), &contests()).await;
     load_accounts(&cluster).await;
-    let seeds = variable("RAKIT_MODEL_SEEDS", SEEDS);
     let mut settings = settings(&cluster);
     settings["stations"] = (1..=STATIONS).map(|number| format!("{}{number:03}", VILLAGE.0)).collect();
     settings["seeds"] = json!(seeds);
@@ -39,7 +50,7 @@ async fn app_keeps_its_promises_in_generated_stories() {
 
     let mut cluster_file = cluster.file_path();
     let mut restored = None;
-    browser::play_with("model", &settings, async |line| {
+    browser::play_with(file, &settings, async |line| {
         if let Some(name) = line["backup"].as_str() {
             let backups = cluster.folder().join(name);
             let mut words = vec!["backup", text(&backups), "--cluster", text(&cluster_file)];
