@@ -159,7 +159,7 @@ fn check(
     if !view.complaint_counts(&contest.id, station.code)?.accepts_more() {
         return Ok(Err(Refusal::ComplaintsFull));
     }
-    Ok(complaint.check(contest, station))
+    Ok(tally::rules::complaint::check(complaint, contest, station))
 }
 
 /// Proposes a complaint, unless the client's address or this node has reached its rate limit for complaints.

@@ -6,12 +6,9 @@
 use alloc::string::String;
 
 use crate::account::Role;
-use crate::contest::Contest;
 use crate::form::Field;
 use crate::ids::{AccountId, ContestId, LogTime, NodeId};
-use crate::outcome::{ComplaintProblem, Refusal};
 use crate::region::StationCode;
-use crate::station::Station;
 
 /// From this feature level on, officials release and withdraw the texts of complaints.
 pub const TEXTS_LEVEL: u32 = 11;
@@ -149,28 +146,6 @@ pub struct NewComplaint {
     pub read: Option<u32>,
     /// The complainant's description of the problem. May be empty unless the kind is `Other`.
     pub text: String,
-}
-
-impl NewComplaint {
-    /// Checks the text, and that the box and the number are possible for this contest and station.
-    pub fn check(&self, contest: &Contest, station: &Station) -> Result<(), Refusal> {
-        let silent = self.kind == ComplaintKind::Other && self.text.trim().is_empty();
-        let problem = if silent || !text_allowed(&self.text, COMPLAINT_BYTES_MAX) {
-            Some(ComplaintProblem::Text)
-        } else if self.field.is_some_and(|field| !form_has_field(field, contest.options.len())) {
-            Some(ComplaintProblem::Field)
-        } else if self.read.is_some_and(|read| self.field.is_none() || read > station.kind.count_max()) {
-            Some(ComplaintProblem::Count)
-        } else {
-            None
-        };
-        problem.map_or(Ok(()), |problem| Err(Refusal::InvalidComplaint(problem)))
-    }
-}
-
-/// Whether a form with `options` options has this box.
-fn form_has_field(field: Field, options: usize) -> bool {
-    field.fixed_pointer().is_some() || field.option_position().is_some_and(|position| position < options)
 }
 
 /// A complaint about a station's form. The complaint's number is stored in the row key.

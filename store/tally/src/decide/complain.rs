@@ -6,6 +6,7 @@ use crate::audit::AuditEvent;
 use crate::complaint::{Complaint, ComplaintReceipt, Complaints, NewComplaint, TextState};
 use crate::outcome::{Outcome, Refusal};
 use crate::row::{Row, RowKey};
+use crate::rules;
 
 use super::draft::{Case, Draft};
 use super::error::{CommandResult, Contradiction};
@@ -29,7 +30,7 @@ pub(super) fn decide(
     if !before.accepts_more() {
         return Err(Refusal::ComplaintsFull.into());
     }
-    new_complaint.check(found.contest, found.station)?;
+    rules::complaint::check(new_complaint, found.contest, found.station)?;
     let number = before.all.checked_add(1).ok_or(Contradiction::Overflow)?;
     let after = Complaints { all: number, open: before.open.checked_add(1).ok_or(Contradiction::Overflow)? };
     let complaint = Complaint {

@@ -6,6 +6,7 @@
 
 pub mod bounds;
 mod change;
+pub mod complaint;
 mod identities;
 mod input;
 mod limits;
