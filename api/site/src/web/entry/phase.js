@@ -16,7 +16,7 @@
  *
  * @typedef {{cluster: string, epoch: number, history?: string, earlier_clusters?: string[], index: number, rehearsal?: number,
  *   poll_begins_at?: string, rehearsal_ended_at?: string, public_url?: string, demo?: string}} Status
- * @typedef {{type: "status", status: Status, isClockWrong: boolean} | {type: "passed", passed: true | "declared"}} PhaseEvent
+ * @typedef {{type: "status", status: Status, now: number, isClockWrong: boolean} | {type: "passed", passed: true | "declared"}} PhaseEvent
  * @typedef {{phase: Phase, events: import("./step.js").FormEvent[], reset?: "absent" | "unknown"}} PhaseChange
  * `events` go to every form. `reset` is the state that all stations get in cached lists.
  */
@@ -47,7 +47,7 @@ export function stepPhase(known, event) {
   /** @type {PhaseChange["events"]} */
   const events = since || endedAt ? [{ type: "status", since, endedAt, index }] : [];
   // The server decides if the poll day has moved, or the phone has passed it too early.
-  const hasPassedEarly = known.passed === "declared" || (known.passed && event.isClockWrong);
+  const hasPassedEarly = known.passed === "declared" || (known.passed && (event.isClockWrong || event.now < Date.parse(until ?? "")));
   const isSame = known.since === since && (!since || (known.until === until && !hasPassedEarly));
   const phase = { ...known, origin, site, demo, ended_at: endedAt, ...(isRestored && { index: 0 }), ...(!isSame && { since, until, index, passed: false, ended: !since }) };
   if (known.since && known.since !== since && !(known.passed && !since)) return ending(phase, events, isRestored ? "unknown" : "absent");

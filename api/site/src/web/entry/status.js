@@ -25,7 +25,7 @@ export async function askStatus(token) {
   const answer = token ? await get("/status", token) : null;
   if (answer?.status === 401) await signedOut(token);
   if (answer?.status !== 200 || !answer.body?.index) return answer?.status === 401;
-  await dispatchPhase({ type: "status", status: answer.body, isClockWrong: clockIsWrong() });
+  await dispatchPhase({ type: "status", status: answer.body, now: Date.now(), isClockWrong: clockIsWrong() });
   await noteStatus(token);
   return true;
 }
