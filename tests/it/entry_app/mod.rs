@@ -117,7 +117,7 @@ async fn form_is_stored_exactly_once_despite_phone_outages() {
 
 #[tokio::test]
 #[ignore = "needs a browser and clamd"]
-async fn station_screen_shows_what_the_server_has() {
+async fn station_screen_matches_the_stored_form() {
     play_with_scanner("truth").await;
 }
 
