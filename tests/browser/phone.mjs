@@ -60,7 +60,8 @@ export class Phone {
   listen(page) {
     if (this.heard?.has(page)) return;
     (this.heard ??= new Set()).add(page);
-    const network = /net::ERR_|Failed to load resource|WebSocket/;
+    // Chromium reports a failed update of a service worker without its network error.
+    const network = /net::ERR_|Failed to load resource|WebSocket|An unknown error occurred when fetching the script/;
     page.on("console", (message) => {
       if (message.type() === "error" && !network.test(message.text())) this.complaints.push(message.text());
     });
