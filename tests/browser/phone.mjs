@@ -4,6 +4,8 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { chromium } from "playwright-core";
 
 export const PATIENCE_MS = 45_000;
+/** Network errors on the console. Chromium reports a failed update of a service worker without its cause. */
+export const NETWORK = /net::ERR_|Failed to load resource|WebSocket|An unknown error occurred when fetching the script/;
 // The headless shell has the same engine without the browser's windows, and starts in a sixth of the time.
 const PROGRAMS = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
 
@@ -60,10 +62,8 @@ export class Phone {
   listen(page) {
     if (this.heard?.has(page)) return;
     (this.heard ??= new Set()).add(page);
-    // Chromium reports a failed update of a service worker without its network error.
-    const network = /net::ERR_|Failed to load resource|WebSocket|An unknown error occurred when fetching the script/;
     page.on("console", (message) => {
-      if (message.type() === "error" && !network.test(message.text())) this.complaints.push(message.text());
+      if (message.type() === "error" && !NETWORK.test(message.text())) this.complaints.push(message.text());
     });
     page.on("pageerror", (error) => this.complaints.push(String(error)));
     page.on("response", (response) => {

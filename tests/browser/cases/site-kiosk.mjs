@@ -2,11 +2,10 @@
 
 import { fits } from "../accessible.mjs";
 import { scanned } from "../camera.mjs";
+import { NETWORK } from "../phone.mjs";
 import { equal, until } from "../stage.mjs";
 
 const POINTS_PER_MM = 72 / 25.4;
-/** Network errors are expected, since one case tests them. */
-const NETWORK = /net::ERR_|Failed to load resource/;
 
 /** The kiosk with its results, and a clock that can be put forward. */
 async function opened(stage) {
