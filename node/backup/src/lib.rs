@@ -37,6 +37,7 @@ pub use catalog::HistoryId;
 pub use medium::Medium;
 pub use place::Place;
 pub use point::{CheckedState, Choice};
+pub use revoked::Revocations;
 
 /// Turns a store error into a message for the operator.
 fn refused(error: &store::StoreError) -> node_setup::failure::Failure {

@@ -3,13 +3,14 @@
 use std::ops::ControlFlow;
 
 use tally::account::Account;
+use tally::audit::{AuditEvent, AuditRecord};
 use tally::ids::{AccountId, AttachmentId};
 use tally::row::{Row, RowKey};
 
 use crate::engine::{Direction, Disk, OpenMode, Reader as _};
 use crate::error::StoreError;
-use crate::keys;
 use crate::machine::{chain, read_row};
+use crate::{codec, keys};
 
 pub struct StoredRows<D: Disk>(pub(super) D::Engine);
 
@@ -26,6 +27,23 @@ impl<D: Disk> StoredRows<D> {
     pub fn account(&self, id: AccountId) -> Result<Option<Account>, StoreError> {
         let row = read_row(&self.0, &RowKey::Account(id))?;
         Ok(if let Some(Row::Account(account)) = row { Some(account) } else { None })
+    }
+
+    /// The audit log's records of the photos and texts that were withdrawn after this log index.
+    pub fn withdrawals_after(&self, index: u64) -> Result<Vec<AuditRecord>, StoreError> {
+        let after = |index| keys::after(keys::row(&RowKey::Audit(index, u16::MAX, u32::MAX)));
+        let mut records = Vec::new();
+        self.0.scan(&after(index), &after(u64::MAX), Direction::Forward, &mut |key, value| {
+            if let Some(Ok(Row::Audit(record))) =
+                keys::parse_row(key).map(|key| codec::decode_row(&key, value))
+                && let AuditEvent::AttachmentWithdrawn { .. } | AuditEvent::TextWithdrawn { .. } =
+                    record.event
+            {
+                records.push(record);
+            }
+            ControlFlow::Continue(())
+        })?;
+        Ok(records)
     }
 
     /// At most `limit` of the attachments that forms name, in order, starting after a cursor.

@@ -10,12 +10,14 @@ mod point;
 mod replay;
 mod sites;
 mod survivor;
+mod withdrawals;
 
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 use tally::account::Role;
+use tally::audit::AuditRecord;
 use tally::epoch::EpochRecord;
 use tally::ids::{AccountId, NodeId};
 use tally::row::{Ledger, Row, RowKey};
@@ -55,6 +57,8 @@ pub struct EpochPlan {
     pub end_sessions: bool,
     /// Accounts that were disabled after the restored state. They are disabled again.
     pub disabled: Vec<AccountId>,
+    /// The records of the photos and texts that were withdrawn after the restored state. They are withdrawn again.
+    pub withdrawals: Vec<AuditRecord>,
 }
 
 /// The result of a restore or recovery.
@@ -62,7 +66,7 @@ pub struct EpochPlan {
 pub struct NewEpoch {
     /// Where the new log begins. The state includes everything up to this position.
     pub position: LogId,
-    /// Hashes and counts of the resulting rows. The content hash is from before any account was changed.
+    /// Hashes and counts of the resulting rows. The content hash is from before anything was revoked.
     pub sums: Sums,
 }
 
@@ -148,7 +152,10 @@ fn establish<D: Disk>(
         let why = "the rows of the count changed while they were copied".to_owned();
         return Err(StoreError::BackupRefused(why));
     }
-    let is_revoking = plan.end_sessions || !plan.disabled.is_empty();
+    if !plan.withdrawals.is_empty() {
+        withdrawals::repeat(&engine, &plan.withdrawals, position.index)?;
+    }
+    let is_revoking = plan.end_sessions || !plan.disabled.is_empty() || !plan.withdrawals.is_empty();
     let sums = Sums { state: if is_revoking { revoke(&engine, plan)? } else { copied.state }, ..copied };
     set_applied(&engine, plan, position, sums.state)?;
     let vote = Vote { term: position.term, node: plan.identity.node, committed: false };

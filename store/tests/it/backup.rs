@@ -43,6 +43,7 @@ pub(crate) fn epoch_plan(cause: EpochCause, last: LogId) -> EpochPlan {
         record,
         end_sessions: false,
         disabled: Vec::new(),
+        withdrawals: Vec::new(),
     }
 }
 

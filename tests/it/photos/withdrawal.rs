@@ -3,8 +3,12 @@
 use kit::country::{CONTEST, stations};
 use kit::form;
 use serde_json::{Value, json};
+use tests::client::{self, send_write};
+use tests::cluster::serve;
 use tests::files::text;
-use tests::program::rakit;
+use tests::follower::Follower;
+use tests::pictures::photo;
+use tests::program::{path_of, rakit};
 use tests::wait;
 
 use super::{World, files_below, key, name};
@@ -55,6 +59,59 @@ async fn withdrawn_photo_leaves_nodes_and_static_site_and_is_not_missed_in_a_bac
     world.cluster.equal_state().await;
     world.cluster.kill_all().await;
     rakit(["fsck", text(&world.data(0))]).await.expect_code(0);
+}
+
+#[tokio::test]
+#[ignore = "needs clamd"]
+async fn restore_to_an_earlier_point_publishes_nothing_that_was_withdrawn_since() {
+    let world = World::with(1, Vec::new()).await;
+    let (cluster, backups) = (&world.cluster, world.cluster.folder().join("cadangan"));
+    let follower = Follower::start(cluster, text(&backups), &[]);
+    follower.follows().await;
+    let (wrong, other) = (world.named_photo(0).await, world.named_photo(1).await);
+    let complaints = format!("/api/v1/stations/{}/complaints", stations()[0]);
+    let complaint = json!({"contest": CONTEST, "revision": 1, "kind": "other", "text": "NIK 3101"});
+    let request = cluster.http().post(format!("{}{complaints}", cluster.nodes()[0].officer)).json(&complaint);
+    send_write(request.header("idempotency-key", uuid::Uuid::new_v4().to_string())).await.expect_status(201);
+    let step = async |path: String| {
+        world.officer.post(&path, &json!({"reason": "data pribadi"})).await.expect_status(204)
+    };
+    step(format!("{complaints}/{CONTEST}/1/release")).await;
+    let point = cluster.equal_state().await.0.to_string();
+    let late = world.officer.upload("image/jpeg", photo(9, (640, 480))).await.expect_status(201).json();
+    super::report(&world.officer, &stations()[2], &late).await;
+    wait::until_true("the photos' backup", async || {
+        [&wrong, &other]
+            .iter()
+            .all(|one| files_below(&backups).iter().any(|file| text(file).contains(name(one))))
+    })
+    .await;
+    for path in [&wrong, &late].map(|one| format!("/api/v1/attachments/{}", name(one))) {
+        step(format!("{path}/withdrawal")).await;
+    }
+    step(format!("{complaints}/{CONTEST}/1/withdrawal")).await;
+    follower.stores(cluster.equal_state().await.0).await;
+
+    for (flags, withdrawn, status) in [(&[][..], 3, 410), (&["--revive-withdrawn"], 0, 200)] {
+        let (target, port) =
+            (cluster.folder().join(format!("baru-{status}")), kit::ports::free(1).unwrap().to_string());
+        let words =
+            ["restore", text(&backups), "--cluster-dir", text(&target), "--nodes", "1", "--base-port", &port];
+        let made =
+            world.rakit(&[&words[..], &["--index", &point], flags].concat()).await.expect_code(0).json();
+        assert_eq!([&made["withdrawn"], &made["photos_lost"]], [withdrawn, 0], "{made}");
+        let nodes = kit::node::parse(&path_of("rakit"), &made.to_string()).unwrap();
+        rakit(["fsck", text(&nodes[0].dir.join("data"))]).await.expect_code(0);
+        let _process = serve(&nodes).await;
+        let public = &nodes[0].public;
+        assert_eq!(
+            [world.download(public, &wrong).await, world.download(public, &other).await],
+            [status, 200]
+        );
+        assert_eq!(world.download(public, &late).await, if withdrawn > 0 { 410 } else { 404 });
+        let listed = client::get_until_ok(cluster.http(), &format!("{public}{complaints}")).await;
+        assert_eq!(listed.text.contains("NIK 3101"), withdrawn == 0, "{listed:?}");
+    }
 }
 
 #[tokio::test]

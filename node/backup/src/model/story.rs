@@ -235,6 +235,7 @@ impl Story {
             record,
             end_sessions: false,
             disabled: Vec::new(),
+            withdrawals: Vec::new(),
         }
     }
 

@@ -31,6 +31,7 @@ pub mod publish;
 pub mod ready;
 pub mod recover;
 pub mod restore;
+mod revocations;
 pub mod rollout;
 pub mod serve;
 pub mod setup;

@@ -17,13 +17,13 @@ use serde_json::json;
 use store::restore::{EpochPlan, NODE_LEAP};
 use store::{Identity, RocksDisk};
 use tally::epoch::{EpochCause, EpochRecord, Omissions};
-use tally::ids::{AccountId, NodeId, hex};
+use tally::ids::{NodeId, hex};
 
 use super::backup::PointArguments;
-use super::deploy;
 use super::init::next_steps;
+use super::{deploy, revocations};
 use crate::data;
-use node_backup::{CheckedState, Place, photo_files};
+use node_backup::{CheckedState, Place, Revocations, photo_files};
 use node_setup::settings_copy::SettingsCopy;
 
 #[derive(Debug, Args)]
@@ -74,10 +74,8 @@ pub struct Arguments {
     /// | Mengakhiri semua sesi dan rahasia SMS, setelah pembobolan; petugas lalu perlu kode baru
     #[arg(long)]
     end_sessions: bool,
-    /// Do not disable the accounts that were disabled after the restore point
-    /// | Tidak menonaktifkan akun yang dinonaktifkan sesudah titik pemulihan
-    #[arg(long)]
-    revive_accounts: bool,
+    #[command(flatten)]
+    revocations: revocations::Flags,
     /// Name directories and nodes from node-0, as releases before 0.3.0 did
     /// | Menamai direktori dan simpul mulai node-0, seperti rilis sebelum 0.3.0
     #[arg(long, env = "RAKIT_NAMES_FROM_ZERO", value_parser = clap::builder::FalseyValueParser::new())]
@@ -109,7 +107,7 @@ async fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> R
             "--deploy needs settings with a public name, and there are none; name an old node's rakit.toml with --settings"
         )));
     }
-    let disabled = if arguments.revive_accounts { Vec::new() } else { disabled_later(place, &checked).await };
+    let revoked = arguments.revocations.read(place, &checked).await;
     let manifest = checked.manifest().clone();
     let name = arguments.name.clone().unwrap_or_else(|| manifest.name.clone());
     let blueprint = Blueprint {
@@ -128,7 +126,7 @@ async fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> R
     let planned = blueprint.plan(first)?;
     let identities = planned.iter().map(|node| data::identity(node.name, epoch));
     let identities = identities.collect::<Result<Vec<_>, _>>()?;
-    let sums = make(&checked, &name, &planned, &identities, arguments.end_sessions, &disabled)?;
+    let sums = make(&checked, &name, &planned, &identities, arguments.end_sessions, &revoked)?;
     for (copy, node) in copy.iter().flat_map(|copy| planned.iter().map(move |node| (copy, node))) {
         copy.write_files(node.data.parent().unwrap_or(&arguments.cluster_dir), &node.settings)?;
     }
@@ -161,11 +159,12 @@ async fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> R
         "log_time": api_contract::dto::text::time(checked.ledger().log_time),
         "state_hash": hex(&checked.sums().state.to_be_bytes()), "dropped_through": checked.dropped_through(),
         "rehearsal": checked.ledger().master_data.rehearsal.is_some(),
-        "history": checked.history.to_string(), "accounts_disabled": disabled.len(),
+        "history": checked.history.to_string(), "accounts_disabled": revoked.accounts.len(),
+        "withdrawn": revoked.withdrawals.len(),
     });
     let summary = point_lines(&checked)
         + &lost_attachments_line(attachments_lost)
-        + &disabled_line(disabled.len())
+        + &revocations::lines(&revoked)
         + &sessions_line(arguments.end_sessions)
         + &settings_line(blueprint.model.as_ref(), copy.is_some());
     if let Some(package) = &arguments.deploy {
@@ -222,27 +221,6 @@ async fn stored_settings(
         model.bucket = settings::Bucket::default();
     }
     Some((model, copy))
-}
-
-/// A damaged later state must not stop the restore of an earlier one.
-async fn disabled_later(place: &Place, checked: &CheckedState) -> Vec<AccountId> {
-    checked.disabled_later(place).await.unwrap_or_else(|failure| {
-        print_error(&text!(
-            "peringatan: akun yang dinonaktifkan sesudah titik ini tidak diketahui, jadi nonaktifkan lagi sendiri: {failure}",
-            "warning: the accounts that were disabled after this point are not known, so disable them again yourself: {failure}"
-        ));
-        Vec::new()
-    })
-}
-
-fn disabled_line(count: usize) -> String {
-    if count == 0 {
-        return String::new();
-    }
-    text!(
-        "akun yang dinonaktifkan sesudah titik ini, dan tetap nonaktif: {count}\n",
-        "accounts that were disabled after this point, and stay disabled: {count}\n"
-    )
 }
 
 /// Stores the new nodes' sites on the first node. Without `names`, a node takes the site of the member that had its
@@ -366,7 +344,7 @@ fn make(
     planned: &[PlannedNode],
     identities: &[Identity],
     end_sessions: bool,
-    disabled: &[AccountId],
+    revoked: &Revocations,
 ) -> Result<store::Sums, Failure> {
     let nodes = planned.iter().zip(identities);
     let members: Vec<Member> =
@@ -397,7 +375,8 @@ fn make(
             membership: membership.clone(),
             record: record.clone(),
             end_sessions,
-            disabled: disabled.to_vec(),
+            disabled: revoked.accounts.clone(),
+            withdrawals: revoked.withdrawals.clone(),
         };
         let disk = RocksDisk::new(&node.data);
         let made = checked.restore(&disk, &succession);

@@ -238,6 +238,7 @@ fn succession(
         identity,
         end_sessions,
         disabled: Vec::new(),
+        withdrawals: Vec::new(),
         name: report.name.clone(),
         next_node: NodeId(report.next_node.0.max(highest).saturating_add(NODE_LEAP)),
         membership: membership.map_err(Failure::failed)?,
