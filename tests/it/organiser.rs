@@ -101,7 +101,7 @@ async fn organiser_replaces_the_defaults_on_cached_pages_of_another_node() {
     }
     assert!(contains(
         &download(&cluster, &node.public, "/api/v1/exports/ppwp/31.pdf").await,
-        b"/Subtype /Image"
+        b"/Subtype/Image"
     ));
 
     let index = read(&cluster, "status").await["master_data_index"].take();

@@ -18,6 +18,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ("cluster", &["store", "tally", "texts"]),
     ("table", &["texts"]),
     ("sms", &["tally"]),
+    ("paper", &[]),
     ("api-contract", &["table", "tally", "texts"]),
     ("api-http", &[]),
     ("api-loading", &["api-contract", "table", "tally", "texts"]),
@@ -29,6 +30,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
             "api-http",
             "api-loading",
             "api-reads",
+            "paper",
             "sms",
             "table",
             "tally",
@@ -86,7 +88,10 @@ const MAY_NAME: &[(&str, &[&str])] = &[
         ],
     ),
     ("node-sms", &["api-contract", "api-http", "node-client", "node-setup", "sms", "tally"]),
-    ("node-import", &["api-contract", "api-loading", "node-client", "node-setup", "sms", "table", "tally"]),
+    (
+        "node-import",
+        &["api-contract", "api-loading", "node-client", "node-setup", "paper", "sms", "table", "tally"],
+    ),
     ("node-demo", &["api-contract", "node-client", "node-import", "node-setup", "tally"]),
     (
         "node-tools",
@@ -158,6 +163,7 @@ const FENCES: &[(&str, &[&str])] = &[
     ("openraft-rt-tokio", &["cluster"]),
     ("object_store", &["bucket"]),
     ("calamine", &["table"]),
+    ("krilla", &["paper"]),
     ("axum", &["api", "api-desk", "api-site"]),
     // Used only for traits: to turn an error into a response, and to extract the client's address.
     ("axum-core", &["api-contract", "api-http"]),

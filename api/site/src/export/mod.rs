@@ -4,10 +4,8 @@
 //! interpreted as a formula.
 
 mod csv_file;
-mod glyphs;
 mod pdf;
 mod pdf_columns;
-mod pdf_letters;
 pub mod region;
 mod sheet;
 mod workbook;
@@ -72,7 +70,8 @@ pub(crate) mod tests {
     pub(crate) fn pdf_text(bytes: &[u8]) -> (usize, String) {
         let document = lopdf::Document::load_mem(bytes).unwrap();
         let pages: Vec<u32> = document.get_pages().keys().copied().collect();
-        (pages.len(), document.extract_text(&pages).unwrap())
+        let text = document.extract_text(&pages).unwrap();
+        (pages.len(), text.lines().flat_map(|line| [line.trim_end(), "\n"]).collect())
     }
 
     fn sheet(rows: usize) -> Sheet {
@@ -112,23 +111,13 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn pdf_embeds_letters_that_the_standard_fonts_lack() {
-        let sheet = Sheet { notes: vec!["\u{1e24}asan \u{15e}ahin \u{1e24}".to_owned()], ..sheet(1) };
-        let document = lopdf::Document::load_mem(&sheet.bytes(Shape::Pdf).unwrap()).unwrap();
-        let streams = document.objects.values().filter_map(|object| object.as_stream().ok());
-        let streams =
-            streams.map(|stream| stream.decompressed_content().unwrap_or_else(|_| stream.content.clone()));
-        let all = String::from_utf8_lossy(&streams.flatten().collect::<Vec<u8>>()).into_owned();
-        assert!(!all.contains('?'), "{all}");
-        assert!(
-            all.contains("<00> <1E24>") && all.contains("<01> <015E>"),
-            "the text maps back to Unicode: {all}"
-        );
-        assert_eq!(
-            (all.matches(" d1\n").count(), all.matches("/G0 ").count()),
-            (2, 3),
-            "two glyphs, used three times"
-        );
+    fn pdf_prints_letters_with_diacritics_and_has_the_same_bytes_each_time() {
+        let name = "\u{1e24}asan \u{15e}ahin \u{1e24}";
+        let sheet = Sheet { notes: vec![format!("{name} \u{6f22}")], ..sheet(1) };
+        let bytes = sheet.bytes(Shape::Pdf).unwrap();
+        let (_, text) = pdf_text(&bytes);
+        assert!(text.contains(&format!("{name} ?")), "{text}");
+        assert_eq!(bytes, sheet.bytes(Shape::Pdf).unwrap());
     }
 
     #[test]

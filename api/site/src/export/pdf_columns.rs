@@ -4,11 +4,13 @@
 //! repeats the leading names.
 #![expect(clippy::float_arithmetic, reason = "widths are points, not counts")]
 
-use super::glyphs::Weight;
-use super::pdf_letters::width;
+use paper::Weight;
+
 use super::sheet::{Sheet, Value};
 use crate::wrap::wrap;
 
+/// The font size of a cell, in points.
+pub(super) const SIZE: f32 = 8.0;
 /// The gap between columns, in points.
 pub(super) const GAP: f32 = 8.0;
 /// A longer text is broken even if there is space.
@@ -23,6 +25,11 @@ const HEADING_LINES: f32 = 3.0;
 pub(super) struct Slot {
     pub(super) position: usize,
     pub(super) width: f32,
+}
+
+/// The width of a text in a cell.
+pub(super) fn width(weight: Weight, text: &str) -> f32 {
+    paper::width(weight, SIZE, text)
 }
 
 /// A column's least width, and the width at which little is broken.

@@ -1,16 +1,14 @@
 //! The officers' guide: one printed page that goes with the cards.
 #![expect(clippy::float_arithmetic, reason = "page coordinates are points, not counts")]
 
-use std::io;
-
-use pdf_writer::Content;
+use paper::Weight::{Bold, Plain};
+use paper::{LONG_SIDE as PAGE_HEIGHT, Pen, SHORT_SIDE as PAGE_WIDTH};
 
 use super::issuer::Issuer;
-use super::paper::{self, BOLD, PAGE_HEIGHT, PAGE_WIDTH, PLAIN, show, show_logo, show_within};
 
 const MARGIN: f32 = 50.0;
 const LOGO_SIDE: f32 = 48.0;
-const TEXT_SIZE: f32 = 11.0;
+const TEXT_SIZE: f32 = 10.5;
 const LINE_STEP: f32 = 15.0;
 /// Distance of a step's text from its number, and of a meaning from its label.
 const STEP_INDENT: f32 = 18.0;
@@ -56,47 +54,46 @@ const LABELS: [(&str, &str); 7] = [
 ];
 
 /// `app` is the entry app's URL.
-pub(super) fn pdf(issuer: &Issuer, app: &str) -> io::Result<Vec<u8>> {
-    let (mut content, mut line) = (Content::new(), PAGE_HEIGHT - MARGIN - 16.0);
+pub(super) fn draw(pen: &mut Pen<'_>, issuer: &Issuer, app: &str) {
+    let mut line = PAGE_HEIGHT - MARGIN - 16.0;
     let width = PAGE_WIDTH - 2.0 * MARGIN;
     if let Some(logo) = &issuer.logo {
-        show_logo(&mut content, logo, LOGO_SIDE, (PAGE_WIDTH - MARGIN - LOGO_SIDE, line - 32.0));
+        pen.logo(logo, LOGO_SIDE, (PAGE_WIDTH - MARGIN - LOGO_SIDE, line - 32.0));
     }
     let title = format!("Panduan {}", issuer.page.officer_term);
-    for (font, size, text) in [(BOLD, 20.0, title.as_str()), (PLAIN, 12.0, issuer.name()), (BOLD, 12.0, app)]
+    for (font, size, text) in [(Bold, 20.0, title.as_str()), (Plain, 12.0, issuer.name()), (Bold, 12.0, app)]
     {
-        show_within(&mut content, font, size, (MARGIN, line), width - LOGO_SIDE, text);
+        pen.text_within(font, size, (MARGIN, line), width - LOGO_SIDE, text);
         line -= 19.0;
     }
     for (heading, steps) in STEPS {
-        line = show_heading(&mut content, line, heading);
+        line = show_heading(pen, line, heading);
         for (number, step) in (1..).zip(steps) {
-            show(&mut content, BOLD, TEXT_SIZE, (MARGIN, line), &format!("{number}."));
+            pen.text(Bold, TEXT_SIZE, (MARGIN, line), &format!("{number}."));
             for text in step.lines() {
-                show(&mut content, PLAIN, TEXT_SIZE, (MARGIN + STEP_INDENT, line), text);
+                pen.text(Plain, TEXT_SIZE, (MARGIN + STEP_INDENT, line), text);
                 line -= LINE_STEP;
             }
             line -= 3.0;
         }
     }
-    line = show_heading(&mut content, line, "Arti tulisan di layar");
+    line = show_heading(pen, line, "Arti tulisan di layar");
     for (label, meaning) in LABELS {
-        show(&mut content, BOLD, TEXT_SIZE, (MARGIN, line), label);
-        show(&mut content, PLAIN, TEXT_SIZE, (MARGIN + MEANING_INDENT, line), meaning);
+        pen.text(Bold, TEXT_SIZE, (MARGIN, line), label);
+        pen.text(Plain, TEXT_SIZE, (MARGIN + MEANING_INDENT, line), meaning);
         line -= LINE_STEP + 3.0;
     }
-    line = show_heading(&mut content, line, "Kalau ada masalah");
+    line = show_heading(pen, line, "Kalau ada masalah");
     let help = format!("Hubungi {}.", issuer.help());
     let keep = "Jangan hapus data peramban sampai rekapitulasi selesai: HP menyimpan salinan kiriman.";
     for text in [keep, "Kalau HP hilang atau kode tidak berlaku, minta kartu baru.", &help] {
-        show_within(&mut content, PLAIN, TEXT_SIZE, (MARGIN, line), width + MARGIN, text);
+        pen.text_within(Plain, TEXT_SIZE, (MARGIN, line), width, text);
         line -= LINE_STEP;
     }
-    paper::pdf(std::iter::once(Ok(content)), issuer.logo.as_ref())
 }
 
 /// Returns the line below the heading.
-fn show_heading(content: &mut Content, line: f32, heading: &str) -> f32 {
-    show(content, BOLD, 13.0, (MARGIN, line - 16.0), heading);
+fn show_heading(pen: &mut Pen<'_>, line: f32, heading: &str) -> f32 {
+    pen.text(Bold, 13.0, (MARGIN, line - 16.0), heading);
     line - 36.0
 }

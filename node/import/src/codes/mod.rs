@@ -6,40 +6,103 @@
 mod card;
 mod guide;
 mod issuer;
-mod paper;
 mod places;
 mod sheet;
 mod sms_codes;
 mod store;
 
 use std::collections::BTreeMap;
+use std::io;
 use std::path::Path;
 
 use api_contract::dto::session::App;
 use api_loading::accounts::AccountRow;
 use indicatif::ProgressBar;
+use node_client::client::Client;
 use node_setup::durable::{self, Access};
 use node_setup::failure::Failure;
+use paper::Paper;
 use tally::account::{Role, Scope};
 use tally::units;
 
 use self::store::unwritable;
 use card::{Card, SmsSection};
+use issuer::Issuer;
+use places::{PlaceNames, place_names};
+use sms_codes::SmsCodes;
 
 pub use self::store::CodeStore;
-pub use issuer::Issuer;
-pub use places::{PlaceNames, place_names};
-pub use sms_codes::{SmsCodes, gateway_numbers, sms_code};
+pub use sms_codes::{gateway_numbers, sms_code};
 
 const GUIDE_FILE: &str = "panduan-petugas.pdf";
 
 /// What the cards show besides each account's name and code.
 pub struct Imprint {
     /// The officers' address. It may end in the path of an app.
-    pub url: String,
-    pub names: PlaceNames,
-    pub sms: SmsCodes,
-    pub issuer: Issuer,
+    url: String,
+    names: PlaceNames,
+    sms: SmsCodes,
+    issuer: Issuer,
+}
+
+impl Imprint {
+    /// Reads what the cards of these accounts show. The accounts must be stored.
+    pub async fn read(
+        client: &Client,
+        url: &str,
+        rows: &[AccountRow],
+        issued: &CodeStore,
+    ) -> Result<Self, Failure> {
+        Ok(Self {
+            url: url.to_owned(),
+            names: place_names(client, rows).await?,
+            sms: SmsCodes::read(client, rows, issued).await?,
+            issuer: Issuer::read(client).await?,
+        })
+    }
+
+    /// The cards of the accounts that have a code, by district.
+    fn cards(&self, rows: &[AccountRow], issued: &CodeStore) -> BTreeMap<String, Vec<Card>> {
+        let mut districts: BTreeMap<String, Vec<Card>> = BTreeMap::new();
+        for row in rows {
+            let Some(code) = issued.code(&row.username) else { continue };
+            let card = Card::of(row, code, &self.url, &self.names, &self.issuer.page.officer_term);
+            districts
+                .entry(district(row.scope))
+                .or_default()
+                .push(Card { sms: SmsSection::of(row, &self.sms), ..card });
+        }
+        districts
+    }
+
+    fn print_guide(&self, paper: &mut Paper) {
+        let app = format!("{}{}", card::origin(&self.url), App::Entry.path());
+        paper.page(|pen| guide::draw(pen, &self.issuer, &app));
+    }
+}
+
+fn needs_guide(rows: &[AccountRow], issued: &CodeStore) -> bool {
+    rows.iter().any(|row| row.role == Role::Officer && issued.code(&row.username).is_some())
+}
+
+fn count(districts: &BTreeMap<String, Vec<Card>>) -> u64 {
+    units::to_u64(districts.values().map(Vec::len).sum())
+}
+
+/// Like [`print()`], but returns the number of cards with one PDF. Each district begins a page, and the guide is the last.
+pub fn print_together(
+    rows: &[AccountRow],
+    issued: &CodeStore,
+    imprint: &Imprint,
+) -> io::Result<(u64, Vec<u8>)> {
+    let (districts, mut paper) = (imprint.cards(rows, issued), Paper::portrait());
+    for cards in districts.values() {
+        sheet::print(&mut paper, cards, &imprint.issuer)?;
+    }
+    if needs_guide(rows, issued) {
+        imprint.print_guide(&mut paper);
+    }
+    Ok((count(&districts), paper.finish()?))
 }
 
 /// Writes one sheet per district for the accounts that have a code, and the guide if an officer is among them. Returns
@@ -51,30 +114,24 @@ pub fn print(
     imprint: &Imprint,
     progress: &ProgressBar,
 ) -> Result<u64, Failure> {
-    let Imprint { url, names, sms, issuer: organiser } = imprint;
-    let write = |name: &str, bytes: std::io::Result<Vec<u8>>| {
-        let path = directory.join(name);
-        bytes
-            .and_then(|bytes| durable::write(&path, &bytes, Access::Owner))
+    let write = |name: &str, draw: &dyn Fn(&mut Paper) -> io::Result<()>| {
+        let (path, mut paper) = (directory.join(name), Paper::portrait());
+        draw(&mut paper)
+            .and_then(|()| durable::write(&path, &paper.finish()?, Access::Owner))
             .map_err(|error| unwritable(&path, &error))
     };
-    let mut districts: BTreeMap<String, Vec<Card>> = BTreeMap::new();
-    for row in rows {
-        let Some(code) = issued.code(&row.username) else { continue };
-        let card = Card {
-            sms: SmsSection::of(row, sms),
-            ..Card::of(row, code, url, names, &organiser.page.officer_term)
-        };
-        districts.entry(district(row.scope)).or_default().push(card);
-    }
-    let printed = units::to_u64(districts.values().map(Vec::len).sum());
+    let districts = imprint.cards(rows, issued);
+    let printed = count(&districts);
     progress.set_length(printed);
     for (district, cards) in districts {
-        write(&format!("kode-{district}.pdf"), sheet::pdf(&cards, organiser))?;
+        write(&format!("kode-{district}.pdf"), &|paper| sheet::print(paper, &cards, &imprint.issuer))?;
         progress.inc(units::to_u64(cards.len()));
     }
-    if rows.iter().any(|row| row.role == Role::Officer && issued.code(&row.username).is_some()) {
-        write(GUIDE_FILE, guide::pdf(organiser, &format!("{}{}", card::origin(url), App::Entry.path())))?;
+    if needs_guide(rows, issued) {
+        write(GUIDE_FILE, &|paper| {
+            imprint.print_guide(paper);
+            Ok(())
+        })?;
     }
     Ok(printed)
 }

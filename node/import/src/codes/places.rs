@@ -10,7 +10,7 @@ use tally::account::Scope;
 use tally::region::RegionCode;
 
 /// For each region: its name and that of the region above.
-pub type PlaceNames = BTreeMap<RegionCode, [String; 2]>;
+pub(super) type PlaceNames = BTreeMap<RegionCode, [String; 2]>;
 
 /// Returns the scope's region. If the scope is a station, returns the station's village.
 pub(super) const fn region_of(scope: Scope) -> RegionCode {
@@ -22,7 +22,7 @@ pub(super) const fn region_of(scope: Scope) -> RegionCode {
 
 /// Fetches the region names for these accounts. Sends one request per parent region, which is about 7,300 requests for
 /// the whole country.
-pub async fn place_names(client: &Client, rows: &[AccountRow]) -> Result<PlaceNames, Failure> {
+pub(super) async fn place_names(client: &Client, rows: &[AccountRow]) -> Result<PlaceNames, Failure> {
     let parents: BTreeSet<RegionCode> = rows.iter().filter_map(|row| region_of(row.scope).parent()).collect();
     let mut names = PlaceNames::new();
     for parent in parents {

@@ -15,7 +15,7 @@ use super::store::CodeStore;
 
 /// The gateway phone numbers and SMS codes to print on the cards. Empty while SMS is off.
 #[derive(Debug, Default)]
-pub struct SmsCodes {
+pub(super) struct SmsCodes {
     pub(super) numbers: Vec<String>,
     /// The SMS codes as printed, keyed by username.
     pub(super) codes: BTreeMap<String, String>,
@@ -36,7 +36,11 @@ pub fn sms_code(account: &AccountEntry, one_time_code: &str) -> Option<String> {
 impl SmsCodes {
     /// Derives the officers' SMS codes, which depend on their account numbers. Fetches the accounts in pages of 1,000,
     /// and skips pages that contain none of the officers in `rows`.
-    pub async fn read(client: &Client, rows: &[AccountRow], issued: &CodeStore) -> Result<Self, Failure> {
+    pub(super) async fn read(
+        client: &Client,
+        rows: &[AccountRow],
+        issued: &CodeStore,
+    ) -> Result<Self, Failure> {
         let (numbers, mut codes) = (gateway_numbers(client).await?, BTreeMap::new());
         let officers = rows.iter().filter(|row| row.role == Role::Officer && !numbers.is_empty());
         let mut names: Vec<&str> = officers.map(|row| row.username.as_str()).collect();

@@ -27,6 +27,11 @@ pub(super) fn unwritable(path: &Path, error: &io::Error) -> Failure {
 }
 
 impl CodeStore {
+    /// Codes that are kept in no file.
+    pub const fn of(codes: BTreeMap<String, String>) -> Self {
+        Self { path: None, codes }
+    }
+
     /// Loads the one-time codes stored in `directory`. Creates the directory if it is missing.
     pub fn open(directory: &Path) -> Result<Self, Failure> {
         durable::create_directory(directory).map_err(|error| unwritable(directory, &error))?;

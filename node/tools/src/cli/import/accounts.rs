@@ -11,7 +11,7 @@ use clap::Args;
 use node_client::client::Client;
 use node_client::output::{Output, progress};
 use node_import::accounts;
-use node_import::codes::{CodeStore, Imprint, Issuer, SmsCodes, place_names, print};
+use node_import::codes::{CodeStore, Imprint, print};
 use node_import::writer::{Pass, Writer};
 use node_setup::failure::Failure;
 use node_setup::messages::language;
@@ -145,12 +145,7 @@ async fn load(
         if is_stored && directory.is_some() {
             issued.withdraw(&counts.kept);
             issued.save()?;
-            cards = Some(Imprint {
-                url: url.clone(),
-                names: place_names(client, &list.rows).await?,
-                sms: SmsCodes::read(client, &list.rows, &issued).await?,
-                issuer: Issuer::read(client).await?,
-            });
+            cards = Some(Imprint::read(client, &url, &list.rows, &issued).await?);
         }
         for body in &own {
             counts.add(accounts::send(writer, body, &super_admins).await?);
