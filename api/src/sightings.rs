@@ -12,7 +12,7 @@ use std::time::Duration;
 use api_reads::ports::Commands;
 use parking_lot::Mutex;
 use tally::account::USERNAME_BYTES_MAX;
-use tally::audit::{Address, Observation, RejectionKind};
+use tally::audit::{Address, Observation, ObservedRequest, REQUEST_BYTES_MAX, RejectionKind};
 use tally::command::{Command, Item, OBSERVATIONS_MAX, Principal, RequestIdentity};
 use tally::ids::{Fingerprint, RequestKey};
 
@@ -22,7 +22,8 @@ const GATHER_MS: u64 = 2_000;
 /// the rejected requests that have no entry of their own.
 const KINDS: usize = RejectionKind::ALL.len();
 
-type SightingCounts = BTreeMap<(RejectionKind, String, Address), u32>;
+/// The number of equal sightings, and the request of the first.
+type SightingCounts = BTreeMap<(RejectionKind, String, Address), (u32, String)>;
 
 /// Counts of rejected requests that are not in the audit log yet, and whether a flush task is running.
 #[derive(Default)]
@@ -44,17 +45,18 @@ pub(crate) fn address(address: IpAddr) -> Address {
 }
 
 impl Sightings {
-    /// Counts a rejected request. It reaches the audit log a few seconds later.
+    /// Counts a rejected request. It reaches the audit log a few seconds later. `request` may be empty.
     pub(crate) fn record_rejection(
         &self,
         commands: &Arc<dyn Commands>,
         sighting: RejectionKind,
         username: &str,
         from: IpAddr,
+        request: &str,
     ) {
         let first = {
             let mut table = self.0.lock();
-            table.count(sighting, truncate_username(username), address(from));
+            table.count(sighting, truncate_username(username), address(from), request);
             !std::mem::replace(&mut table.writer_running, true)
         };
         if first {
@@ -95,15 +97,22 @@ impl Sightings {
             return None;
         }
         let request = RequestIdentity { key: RequestKey(key), fingerprint: Fingerprint(key) };
-        let observation =
-            |((sighting, username, address), count)| Observation { sighting, username, address, count };
-        let counts = std::mem::take(&mut table.counts).into_iter().map(observation).collect();
-        Some(Item { request: Some(request), command: Command::Observe(counts) })
+        let observed = |((sighting, username, address), (count, request))| ObservedRequest {
+            observation: Observation { sighting, username, address, count },
+            request,
+        };
+        let seen: Vec<_> = std::mem::take(&mut table.counts).into_iter().map(observed).collect();
+        let command = if seen.iter().all(|one| one.request.is_empty()) {
+            Command::Observe(seen.into_iter().map(|one| one.observation).collect())
+        } else {
+            Command::ObserveRequests(seen)
+        };
+        Some(Item { request: Some(request), command })
     }
 }
 
 impl Table {
-    fn count(&mut self, sighting: RejectionKind, username: String, from: Address) {
+    fn count(&mut self, sighting: RejectionKind, username: String, from: Address, request: &str) {
         let key = (sighting, username, from);
         let full = self.counts.len() >= OBSERVATIONS_MAX - KINDS;
         let key = if full && !self.counts.contains_key(&key) {
@@ -111,7 +120,8 @@ impl Table {
         } else {
             key
         };
-        let counted = self.counts.entry(key).or_default();
+        let first = || (0, request[..request.floor_char_boundary(REQUEST_BYTES_MAX)].to_owned());
+        let (counted, _) = self.counts.entry(key).or_insert_with(first);
         *counted = counted.saturating_add(1);
     }
 }
@@ -162,8 +172,9 @@ mod tests {
         let cluster = Arc::new(LossyCluster { lost: 2, sent: Mutex::default() });
         let commands: Arc<dyn Commands> = Arc::<LossyCluster>::clone(&cluster);
         let (sightings, address) = (Sightings::default(), IpAddr::from([127, 0, 0, 1]));
-        let record_rejection =
-            |name: &str| sightings.record_rejection(&commands, RejectionKind::SignInFailed, name, address);
+        let record_rejection = |name: &str| {
+            sightings.record_rejection(&commands, RejectionKind::SignInFailed, name, address, "");
+        };
         record_rejection("a");
         record_rejection("a");
         tokio::time::sleep(Duration::from_millis(GATHER_MS + GATHER_MS / 2)).await;
@@ -186,11 +197,11 @@ mod tests {
     fn rejected_requests_are_counted_even_when_the_buffer_is_full() {
         let mut table = Table::default();
         for number in 0..1_000_u32 {
-            table.count(RejectionKind::SignInFailed, number.to_string(), Address::default());
-            table.count(RejectionKind::Denied, number.to_string(), Address::default());
+            table.count(RejectionKind::SignInFailed, number.to_string(), Address::default(), "");
+            table.count(RejectionKind::Denied, number.to_string(), Address::default(), "GET /");
         }
         assert!(table.counts.len() <= OBSERVATIONS_MAX);
-        assert_eq!(table.counts.values().sum::<u32>(), 2_000);
+        assert_eq!(table.counts.values().map(|(count, _)| count).sum::<u32>(), 2_000);
     }
 
     #[test]

@@ -131,6 +131,7 @@ const fn is_client(principal: Principal) -> bool {
         Principal::Session { .. }
         | Principal::Import { .. }
         | Principal::Resend { .. }
+        | Principal::Shown { .. }
         | Principal::Sms { .. }
         | Principal::Public => true,
         Principal::System | Principal::Operator => false,

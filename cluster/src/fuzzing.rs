@@ -38,7 +38,7 @@ const ROUND_TRIPS: &[(Kind, RoundTrip)] = round_trips! {
     [
         vote::REQUEST, vote::RESPONSE, vote::TRANSFER_REQUEST, vote::TRANSFER_RESPONSE,
         query::READ_INDEX_REQUEST, query::HELLO_REQUEST, query::HELLO_RESPONSE, query::FENCED,
-        query::SECRET_REQUEST, query::SECRET_RESPONSE,
+        query::SECRET_REQUEST, query::SECRET_RESPONSE, query::REPORT_REQUEST, query::REPORT_RESPONSE,
         snapshot::OFFER, snapshot::STATE, snapshot::CHUNK, snapshot::FINISH,
         snapshot::RESPONSE,
         points::POINTS_REQUEST, points::POINTS_RESPONSE, points::SUMS_REQUEST, points::SUMS_RESPONSE,

@@ -140,6 +140,8 @@ pub fn start(
     let (api, servers) = listeners.serve(bound.public, bound.officer, runtimes)?;
     // The authority sends its challenge at once, so no order may begin before port 80 is served.
     drop(renewals.map(|renewals| runtimes.ops.spawn(renewals)));
+    let report = |(cluster, api)| duties::report_readiness(cluster, api);
+    runtimes.ops.spawn(supervise("readiness", (cluster.clone(), api.clone()), report));
     let calls = if ops_is_local { api::ops_router_on_loopback(&api) } else { api::ops_router(&api) };
     let own_port = listeners.ops(bound.ops, &api).run(calls, stopped(stop_ops.clone()));
     let peer_port = serve_forwarded(
@@ -192,6 +194,7 @@ impl Listeners<'_> {
             sms_numbers: self.settings.sms.numbers(),
             readers: Some(runtimes.readers.handle().clone()),
             uploads_max: crate::descriptors::uploads_max(self.settings),
+            commands: Some(Arc::new(node_tools::cli::setup::ClerkCommands::default())),
         };
         let api = api::Api::new(ports, Arc::clone(&publisher), settings);
         let publish = |(publisher, stop)| Publisher::run(publisher, stopped(stop));

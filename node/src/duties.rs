@@ -39,6 +39,19 @@ pub(crate) async fn missing_file(cluster: &Cluster<RocksEngine>) -> String {
     }
 }
 
+/// Tells the peers how ready this node is, whenever the back office of one of them checks that.
+pub(crate) async fn report_readiness(cluster: Cluster<RocksEngine>, api: api::Api) {
+    loop {
+        let requests = cluster.report_requests().await;
+        let report = api.readiness_for_peer().await.and_then(|facts| serde_json::to_vec(&facts).ok());
+        let Some(report) = report.map(bytes::Bytes::from) else { continue };
+        for request in requests {
+            // The peer may have stopped waiting.
+            drop(request.send(report.clone()));
+        }
+    }
+}
+
 /// Waits until this node has applied every entry that it may have served before it last stopped. Then logs "ready".
 /// While waiting, it logs why the node is not ready.
 pub(crate) async fn recover(cluster: Cluster<RocksEngine>, advertised: String) {

@@ -6,6 +6,7 @@
 //! is never used again.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
+use tally::account::Scope;
 use tally::amendment::Subject;
 use tally::ids::{
     AccountId, AttachmentId, CONTEST_ID_BYTES_MAX, ContestId, ImportId, NodeId, RequestKey, SessionId,
@@ -53,6 +54,10 @@ pub(crate) const CONTESTS_END: [u8; 1] = [CONTEST + 1];
 pub(crate) const SESSIONS_FIRST: [u8; 1] = [SESSION];
 /// Exclusive upper bound of the sessions.
 pub(crate) const SESSIONS_END: [u8; 1] = [SESSION + 1];
+
+pub(crate) const COMPLAINTS_FIRST: [u8; 1] = [COMPLAINT];
+/// Exclusive upper bound of the complaints.
+pub(crate) const COMPLAINTS_END: [u8; 1] = [COMPLAINT + 1];
 
 const LEDGER: u8 = 0x10;
 const REGION: u8 = 0x11;
@@ -104,6 +109,10 @@ const CONFIRMERS: u8 = 0x34;
 const CONFIRMATION: u8 = 0x35;
 const FOLLOWERS: u8 = 0x36;
 const WITHDRAWN: u8 = 0x37;
+const CONTACT: u8 = 0x38;
+
+/// Stands in place of a region's level if a scope is a station.
+const STATION_SCOPE: u8 = 0xff;
 
 /// The length in bytes of the keys in a key family. `None` for user name keys, whose length varies.
 const fn length(family: u8) -> Option<usize> {
@@ -125,6 +134,7 @@ const fn length(family: u8) -> Option<usize> {
         CHANGE | CONFIRMERS => Some(1 + CODE + 2),
         CONFIRMATION => Some(1 + 16 + 2),
         REQUEST => Some(1 + CODE + 16),
+        CONTACT => Some(1 + REGION_CODE + CODE),
         ATTACHMENT | WITHDRAWN => Some(1 + 32),
         _ => None,
     }
@@ -170,6 +180,13 @@ impl Key {
 
     fn region(self, region: RegionCode) -> Self {
         self.with(&[region.level().number()]).number(region.number())
+    }
+
+    fn scope(self, scope: Scope) -> Self {
+        match scope {
+            Scope::Region(region) => self.region(region),
+            Scope::Station(station) => self.with(&[STATION_SCOPE]).number(station.number()),
+        }
     }
 
     /// One byte for the subject's kind, then its identifier, padded to the width of a contest identifier.
@@ -251,6 +268,7 @@ pub(crate) fn row(key: &RowKey) -> Vec<u8> {
         RowKey::Sites => Key::of(SITES),
         RowKey::Followers => Key::of(FOLLOWERS),
         RowKey::Withdrawn(id) => Key::of(WITHDRAWN).with(&id.0),
+        RowKey::Contact(scope, id) => Key::of(CONTACT).scope(*scope).number(id.0),
         RowKey::Organiser => Key::of(ORGANISER),
         RowKey::Profiles(contest) => Key::of(PROFILES).with(contest.bytes()),
         RowKey::PastRegion(code, closing) => Key::of(PAST_REGION).region(*code).with(&closing.to_be_bytes()),
@@ -295,6 +313,14 @@ impl Parts<'_> {
 
     fn station(&mut self) -> Option<StationCode> {
         StationCode::new(self.number()?)
+    }
+
+    fn scope(&mut self) -> Option<Scope> {
+        let Some(rest) = self.0.strip_prefix(&[STATION_SCOPE]) else {
+            return self.region().map(Scope::Region);
+        };
+        self.0 = rest;
+        self.station().map(Scope::Station)
     }
 
     fn contest(&mut self) -> Option<ContestId> {
@@ -350,6 +376,7 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
         STORAGE => RowKey::Storage,
         SITES => RowKey::Sites,
         FOLLOWERS => RowKey::Followers,
+        CONTACT => RowKey::Contact(parts.scope()?, AccountId(parts.number()?)),
         WITHDRAWN => RowKey::Withdrawn(AttachmentId(parts.take()?)),
         ORGANISER => RowKey::Organiser,
         PROFILES => RowKey::Profiles(parts.contest()?),
@@ -439,6 +466,9 @@ mod tests {
             RowKey::Confirmation(ImportId([1; 8]), 1, 2),
             RowKey::Followers,
             RowKey::Withdrawn(AttachmentId([3; 32])),
+            RowKey::Contact(Scope::Region(RegionCode::NATION), AccountId(9)),
+            RowKey::Contact(Scope::parse("1101012001").unwrap(), AccountId(2)),
+            RowKey::Contact(Scope::parse("1101012001001").unwrap(), AccountId(1)),
         ]
     }
 

@@ -15,6 +15,7 @@ pub mod layout;
 pub mod limits;
 pub mod media;
 pub mod openapi;
+pub mod phone;
 pub mod routes;
 pub mod shades;
 pub mod words;

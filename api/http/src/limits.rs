@@ -22,7 +22,7 @@ pub struct Limits {
     pub request_timeout: Duration,
     /// Timeout from the request head to the last byte of the request body.
     pub body_timeout: Duration,
-    /// Longer timeouts for the upload endpoint, if the listener has one.
+    /// Longer timeouts for the upload endpoints, if the listener has any.
     pub upload: Option<UploadLimits>,
     /// Timeout for a write that makes no progress.
     pub write_timeout: Duration,
@@ -37,11 +37,11 @@ pub struct Limits {
     pub shutdown_timeout: Duration,
 }
 
-/// Timeouts for an endpoint that receives large bodies.
+/// Timeouts for endpoints that receive large bodies.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct UploadLimits {
-    /// The endpoint's path. Only POST requests match.
-    pub path: &'static str,
+    /// The endpoints' paths. Only POST requests match.
+    pub paths: &'static [&'static str],
     /// Replaces [`Limits::body_timeout`].
     pub body_timeout: Duration,
     /// Replaces [`Limits::request_timeout`].
@@ -50,10 +50,10 @@ pub struct UploadLimits {
 
 impl UploadLimits {
     /// The timeouts for photo uploads. They cover the transfer on the slowest supported link, the virus scan, the wait
-    /// for the decoder thread, decoding, and replication to a majority.
+    /// for the decoder thread, decoding, and replication to a majority. A load in the back office gets them too.
     const fn attachments() -> Self {
         Self {
-            path: "/api/v1/attachments",
+            paths: &["/api/v1/attachments", "/meja/pemilihan", "/meja/kartu", "/meja/unggah"],
             // One second longer than the handler's timeout, so that the client gets the handler's error message.
             body_timeout: Duration::from_millis(UPLOAD_MS_MAX + 1_000),
             request_timeout: Duration::from_millis(UPLOAD_MS_MAX + 3 * UPLOAD_TURN_MS_MAX),
@@ -65,7 +65,8 @@ impl Limits {
     /// The limits that apply to a request with this method and path.
     #[must_use]
     pub fn of(&self, method: &http::Method, path: &str) -> Self {
-        let upload = self.upload.filter(|upload| method == http::Method::POST && path == upload.path);
+        let upload =
+            self.upload.filter(|upload| method == http::Method::POST && upload.paths.contains(&path));
         match upload {
             None => *self,
             Some(upload) => {

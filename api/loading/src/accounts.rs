@@ -7,6 +7,7 @@ use api_contract::limits::PASSWORD_BYTES_MAX;
 use api_contract::words;
 use table::{Column, Fault, Position, Row, Shape};
 use tally::account::{Role, Scope, username_allowed};
+use tally::contact::{ContactChange, HOLDER_BYTES_MAX};
 use texts::text;
 
 /// The columns of an imported table of accounts. Their Indonesian names match the account list in the back office. The
@@ -18,6 +19,17 @@ pub fn shape() -> Shape {
         Column::required(&["role", "peran"]),
         Column::required(&["scope", "lingkup"]),
         Column::optional(&["active", "aktif"]),
+        Column::optional(&["holder", "nama", "nama_lengkap", "nama_petugas"]),
+        Column::optional(&[
+            "phone",
+            "telepon",
+            "nomor_telepon",
+            "no_telepon",
+            "no_telp",
+            "hp",
+            "nomor_hp",
+            "no_hp",
+        ]),
     ];
     Shape { columns, skips_sums: false }
 }
@@ -31,9 +43,23 @@ pub struct AccountRow {
     pub scope: Scope,
     /// Whether the account may sign in; `None` keeps the stored setting.
     pub active: Option<bool>,
+    /// An empty cell keeps the stored value.
+    pub contact: ContactChange,
 }
 
 impl AccountRow {
+    /// An account that gets a one-time code. If it exists, it keeps its contact, and whether it may sign in.
+    pub fn new(username: &str, role: Role, scope: Scope) -> Self {
+        Self {
+            username: username.to_owned(),
+            password: None,
+            role,
+            scope,
+            active: None,
+            contact: ContactChange::KEEP,
+        }
+    }
+
     /// The account's definition, without a one-time code.
     pub fn entry(&self) -> AccountEntry {
         AccountEntry {
@@ -45,6 +71,8 @@ impl AccountRow {
             role: self.role.name().to_owned(),
             scope: self.scope.to_string(),
             active: self.active,
+            holder: self.contact.holder.clone(),
+            phone: self.contact.phone.clone(),
         }
     }
 }
@@ -81,6 +109,11 @@ impl AccountList {
 
     pub fn get(&self, username: &str) -> Option<&AccountRow> {
         self.rows.get(self.positions.get(username)?.0)
+    }
+
+    /// Each account, with its position in the file.
+    pub fn positioned(&self) -> impl Iterator<Item = (&AccountRow, Position)> {
+        self.rows.iter().filter_map(|row| Some((row, self.positions.get(row.username.as_str())?.1)))
     }
 }
 
@@ -146,5 +179,22 @@ fn parse(row: &Row) -> Result<AccountRow, Fault> {
             );
         }
     };
-    Ok(AccountRow { username, password, role, scope, active })
+    Ok(AccountRow { username, password, role, scope, active, contact: contact(row)? })
+}
+
+fn contact(row: &Row) -> Result<ContactChange, Fault> {
+    let filled = |column: &'static str| Some(row.cell(column)).filter(|text| !table::cell::is_unknown(text));
+    let holder = filled("holder").map(|_| row.name("holder", HOLDER_BYTES_MAX)).transpose()?;
+    let phone = filled("phone").map(|text| {
+        api_contract::phone::parse(text).ok_or_else(|| {
+            row.fault(
+                "phone",
+                text!(both:
+                    "harus satu nomor telepon, seperti 0812 3456 7890; simpan kolom ini sebagai teks",
+                    "must be one phone number, such as 0812 3456 7890; save this column as text"
+                ),
+            )
+        })
+    });
+    Ok(ContactChange { holder, phone: phone.transpose()?.filter(|number| !number.is_empty()) })
 }

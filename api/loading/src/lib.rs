@@ -5,6 +5,7 @@
 
 pub mod accounts;
 pub mod boxes;
+pub mod commands;
 mod comparison;
 pub mod contests;
 pub mod register;

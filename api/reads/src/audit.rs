@@ -1,169 +1,99 @@
-//! Lines of the audit log, with names in place of identifiers.
-
-use std::collections::BTreeMap;
-use std::net::Ipv6Addr;
+//! A page of the audit log, which may include the steps in the forms' histories.
+//!
+//! Invariant: a page costs at most one bounded scan, and its cursor resumes it. So a filtered page may be short or empty.
 
 use api_contract::dto::audit::AuditLine;
-use api_contract::dto::storage::storage_name;
-use api_contract::dto::text::time;
-use tally::amendment::{Subject, ValueChange};
-use tally::audit::{Actor, Address, AuditEvent, AuditRecord};
-use tally::ids::{AccountId, ContestId, hex};
+use tally::audit::AuditRecord;
+use tally::row::{Change, Row, RowKey};
 
+use crate::audit_line::{FORM_EVENT_PREFIX, line, step_line};
 use crate::ports::{AuditPosition, ReadError, StateView};
 
-/// Converts an audit record to its wire type.
-pub fn line(
+/// A filtered page scans at most this many records, and as many steps.
+const SCANNED_MAX: usize = 2_500;
+/// The `number` in the position of a step. It follows the records of the same command.
+const STEP: u32 = u32::MAX;
+
+#[derive(Clone, Debug)]
+pub struct Filter {
+    pub has_steps: bool,
+    /// The actor, or the account that the event is about.
+    pub account: Option<String>,
+    pub event: Option<String>,
+    pub last_index: u64,
+}
+
+enum Entry {
+    Record(AuditRecord),
+    Step(Change),
+}
+
+impl Filter {
+    fn fits(&self, line: &AuditLine) -> bool {
+        self.account.as_deref().is_none_or(|name| line.actor == name || line.subject.as_deref() == Some(name))
+            && self.event.as_deref().is_none_or(|event| line.event == event)
+    }
+}
+
+/// At most `limit` lines after a position, oldest first, and the position from which to go on.
+pub fn page(
     view: &dyn StateView,
-    place: AuditPosition,
-    record: &AuditRecord,
-) -> Result<AuditLine, ReadError> {
-    let actor = match record.actor {
-        Actor::System => "system".to_owned(),
-        Actor::Operator => "operator".to_owned(),
-        Actor::Account(id) => name(view, id)?,
-        Actor::Public => "public".to_owned(),
-    };
-    let (event, subject, details) = describe(view, &record.event)?;
-    let mut details: BTreeMap<String, String> =
-        details.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
-    if let AuditEvent::Amended { changes, .. } = &record.event {
-        for ValueChange { field, before, after } in changes {
-            details.extend(before.clone().map(|value| (format!("{field}.before"), value)));
-            details.extend(after.clone().map(|value| (format!("{field}.after"), value)));
+    after: Option<AuditPosition>,
+    limit: usize,
+    filter: &Filter,
+) -> Result<(Vec<AuditLine>, Option<AuditPosition>), ReadError> {
+    let scanned_max =
+        if filter.account.is_some() || filter.event.is_some() { SCANNED_MAX.max(limit) } else { limit };
+    let mut entries = first_entries(view, after, scanned_max + 1, filter)?;
+    let has_more = entries.len() > scanned_max;
+    entries.truncate(scanned_max);
+    let (mut lines, mut entries) = (Vec::new(), entries.into_iter().peekable());
+    while let Some((position, entry)) = entries.next() {
+        let line = match entry {
+            Entry::Record(record) => line(view, position, &record)?,
+            Entry::Step(change) => step_line(view, change)?,
+        };
+        lines.extend(Some(line).filter(|line| filter.fits(line)));
+        if if entries.peek().is_some() { lines.len() >= limit } else { has_more } {
+            return Ok((lines, Some(position)));
         }
     }
-    Ok(AuditLine {
-        index: place.index,
-        at: time(record.at),
-        actor,
-        event: event.to_owned(),
-        subject,
-        details,
-    })
+    Ok((lines, None))
 }
 
-fn name(view: &dyn StateView, id: AccountId) -> Result<String, ReadError> {
-    Ok(view.account(id)?.map_or_else(|| format!("#{}", id.0), |account| account.username))
-}
-
-fn address_text(address: Address) -> String {
-    Ipv6Addr::from(address).to_canonical().to_string()
-}
-
-fn complaint(contest: &ContestId, number: u32, more: &[(&'static str, &str)]) -> Vec<(&'static str, String)> {
-    let more = more.iter().map(|&(name, value)| (name, value.to_owned()));
-    [("contest", contest.to_string()), ("number", number.to_string())].into_iter().chain(more).collect()
-}
-
-type EventDescription = (&'static str, Option<String>, Vec<(&'static str, String)>);
-
-fn amended(subject: Subject, reason: &str) -> EventDescription {
-    let (event, subject) = match subject {
-        Subject::Contest(id) => ("contest_amended", id.to_string()),
-        Subject::Region(code) => ("region_amended", code.to_string()),
-        Subject::Station(code) => ("station_amended", code.to_string()),
-    };
-    (event, Some(subject), vec![("reason", reason.to_owned())])
-}
-
-fn counts(created: u32, changed: u32) -> Vec<(&'static str, String)> {
-    vec![("created", created.to_string()), ("changed", changed.to_string())]
-}
-
-/// Describes an audit event that sets a witness's or a node's key. A `key` of `None` means that a witness was removed,
-/// and the event is then named `witness_removed`.
-fn with_key(event: &'static str, subject: &dyn ToString, key: Option<String>) -> EventDescription {
-    let event = if key.is_some() { event } else { "witness_removed" };
-    (event, Some(subject.to_string()), key.map(|key| ("key", key)).into_iter().collect())
-}
-
-fn describe(view: &dyn StateView, event: &AuditEvent) -> Result<EventDescription, ReadError> {
-    Ok(match event {
-        AuditEvent::Founded => ("founded", None, Vec::new()),
-        AuditEvent::LevelRaised(level) => ("level_raised", Some(level.to_string()), Vec::new()),
-        AuditEvent::NodeAllocated(node) => ("node_allocated", Some(node.0.to_string()), Vec::new()),
-        AuditEvent::NodeStarted { node, release } => {
-            ("node_started", Some(node.0.to_string()), vec![("release", release.clone())])
+/// The first `count` entries after a position, among those of the kinds that the filter can select.
+fn first_entries(
+    view: &dyn StateView,
+    after: Option<AuditPosition>,
+    count: usize,
+    filter: &Filter,
+) -> Result<Vec<(AuditPosition, Entry)>, ReadError> {
+    let AuditPosition { index, item, number } = after.unwrap_or_default();
+    let (last, is_step) =
+        (filter.last_index, filter.event.as_ref().map(|event| event.starts_with(FORM_EVENT_PREFIX)));
+    let mut rows = Vec::new();
+    // The row at `after` itself is dropped below, so each scan reads one more.
+    if index <= last && is_step != Some(true) {
+        rows = view.range(
+            &RowKey::Audit(index, item, number),
+            &RowKey::Audit(last, u16::MAX, u32::MAX),
+            count + 1,
+        )?;
+    }
+    if index <= last && filter.has_steps && is_step != Some(false) {
+        rows.extend(view.range(&RowKey::Change(index, item), &RowKey::Change(last, u16::MAX), count + 1)?);
+    }
+    let entries = rows.into_iter().filter_map(|row| match row {
+        (RowKey::Audit(index, item, number), Row::Audit(record)) => {
+            Some((AuditPosition { index, item, number }, Entry::Record(record)))
         }
-        AuditEvent::WitnessChanged { name, key } => with_key("witness_changed", name, key.clone()),
-        AuditEvent::LogKeyChanged { node, key } => with_key("log_key_changed", &node.0, Some(hex(key))),
-        AuditEvent::StorageChanged { storage, url } => {
-            ("storage_changed", Some(url.clone()), vec![("after", storage_name(*storage).to_owned())])
+        (RowKey::Change(index, item), Row::Change(change)) => {
+            Some((AuditPosition { index, item, number: STEP }, Entry::Step(change)))
         }
-        AuditEvent::RegionsDefined { created, changed } => {
-            ("regions_defined", None, counts(*created, *changed))
-        }
-        AuditEvent::StationsDefined { created, changed } => {
-            ("stations_defined", None, counts(*created, *changed))
-        }
-        AuditEvent::SeatsDefined { election, seats, threshold_basis_points: threshold } => {
-            let details =
-                vec![("seats", seats.to_string()), ("threshold_basis_points", threshold.to_string())];
-            ("seats_defined", Some(election.to_string()), details)
-        }
-        AuditEvent::EarlierDefined { contest, created, changed } => {
-            ("earlier_results_defined", Some(contest.to_string()), counts(*created, *changed))
-        }
-        AuditEvent::OrganiserDefined { name } => ("organiser_defined", None, vec![("name", name.clone())]),
-        AuditEvent::ProfilesDefined(contest) => ("profiles_defined", Some(contest.to_string()), Vec::new()),
-        AuditEvent::Amended { subject, reason, .. } => amended(*subject, reason),
-        AuditEvent::Rehearsal { running, reason } => (
-            if *running { "rehearsal_began" } else { "rehearsal_ended" },
-            None,
-            vec![("reason", reason.clone())],
-        ),
-        AuditEvent::ContestDefined(contest) => ("contest_defined", Some(contest.to_string()), Vec::new()),
-        AuditEvent::AccountDefined(change) => {
-            let event = if change.created { "account_created" } else { "account_changed" };
-            let details = vec![
-                ("role", change.role.name().to_owned()),
-                ("scope", change.scope.to_string()),
-                ("active", change.active.to_string()),
-                ("credential", change.credential.to_string()),
-            ];
-            (event, Some(change.username.clone()), details)
-        }
-        AuditEvent::SignedIn { account, address, by_code } => {
-            let mut details = vec![("by", if *by_code { "code" } else { "password" }.to_owned())];
-            details.extend(address.map(|address| ("address", address_text(address))));
-            ("signed_in", Some(name(view, *account)?), details)
-        }
-        AuditEvent::SignedOut => ("signed_out", None, Vec::new()),
-        AuditEvent::PasswordChanged => ("password_changed", None, Vec::new()),
-        AuditEvent::SecondFactor { enabled } => {
-            ("second_factor", None, vec![("enabled", enabled.to_string())])
-        }
-        AuditEvent::SessionsEnded { account } => ("sessions_ended", Some(name(view, *account)?), Vec::new()),
-        AuditEvent::Complained { contest, station, number, kind } => {
-            let details = complaint(contest, *number, &[("kind", kind.name())]);
-            ("complained", Some(station.to_string()), details)
-        }
-        AuditEvent::ComplaintAnswered { contest, station, number, verdict } => {
-            let details = complaint(contest, *number, &[("verdict", verdict.name())]);
-            ("complaint_answered", Some(station.to_string()), details)
-        }
-        AuditEvent::TextReleased { contest, station, number } => {
-            ("text_released", Some(station.to_string()), complaint(contest, *number, &[]))
-        }
-        AuditEvent::TextWithdrawn { contest, station, number, sha256, reason } => {
-            let details = complaint(contest, *number, &[("sha256", &hex(sha256)), ("reason", reason)]);
-            ("text_withdrawn", Some(station.to_string()), details)
-        }
-        AuditEvent::AttachmentWithdrawn { contest, station, attachment, reason } => {
-            let details = vec![
-                ("contest", contest.to_string()),
-                ("sha256", hex(&attachment.0)),
-                ("reason", reason.clone()),
-            ];
-            ("attachment_withdrawn", Some(station.to_string()), details)
-        }
-        AuditEvent::Observed(observation) => {
-            let details = vec![
-                ("address", address_text(observation.address)),
-                ("count", observation.count.to_string()),
-            ];
-            (observation.sighting.name(), Some(observation.username.clone()), details)
-        }
-    })
+        _ => None,
+    });
+    let mut entries: Vec<_> = entries.filter(|(position, _)| Some(*position) > after).collect();
+    entries.sort_by_key(|(position, _)| *position);
+    entries.truncate(count);
+    Ok(entries)
 }

@@ -9,7 +9,7 @@ use api_contract::dto::readiness::Coverage;
 use tally::account::{Account, Role, Scope};
 use tally::ids::{AccountId, LogTime};
 use tally::region::{RegionCode, StationCode};
-use tally::row::{Row, RowKey};
+use tally::row::{Ledger, Row, RowKey};
 
 use crate::ports::{Queries, ReadError};
 
@@ -42,7 +42,7 @@ fn count_accounts(queries: &dyn Queries, coverage: &mut Coverage) -> Result<BTre
         let next = sessions.partition_point(|session| *session <= (account.id, account.sessions_after));
         sessions.get(next).is_some_and(|(owner, _)| *owner == account.id)
     };
-    let (mut scopes, accounts) = (BTreeSet::new(), queries.local()?.ledger()?.accounts);
+    let (mut scopes, Ledger { accounts, level, .. }) = (BTreeSet::new(), queries.local()?.ledger()?);
     for first in (1..=accounts).step_by(PAGE_ROWS) {
         let last = first + tally::units::to_u64(PAGE_ROWS) - 1;
         let [first, last] = [first, last].map(|id| RowKey::Account(AccountId(id)));
@@ -57,7 +57,9 @@ fn count_accounts(queries: &dyn Queries, coverage: &mut Coverage) -> Result<BTre
                 scopes.insert(account.scope);
             }
             let (has_session, has_password) = (is_signed_in(&account), account.password_hash.is_some());
-            if !has_session && !has_password && account.code.is_none_or(|code| code.used.is_some()) {
+            let has_code = account.code.as_ref().is_some_and(|code| code.used.is_none())
+                && !account.code_has_expired(level, queries.now());
+            if !has_session && !has_password && !has_code {
                 coverage.locked_out.add(&account.username);
             } else if is_officer && !has_session {
                 coverage.not_signed_in.add(&account.username);

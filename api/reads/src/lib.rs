@@ -6,6 +6,7 @@
 pub mod amendments;
 pub mod anomalies;
 pub mod audit;
+mod audit_line;
 pub mod blocking;
 pub mod changes;
 pub mod closed;

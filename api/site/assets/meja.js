@@ -1,4 +1,4 @@
-// Prints a card, reads a card's link, and checks a second reading's sums during typing. The server checks them again.
+// Prints a card, reads a card's link, selects all rows, and checks a form's sums during typing. The server checks them again.
 "use strict";
 (() => {
   const printer = document.querySelector(".print button");
@@ -18,6 +18,16 @@
   }
   takeCard();
   addEventListener("hashchange", takeCard);
+
+  const picks = [...document.querySelectorAll("input[name=pilih]")];
+  if (picks.length > 1) {
+    const all = Object.assign(document.createElement("input"), { type: "checkbox" });
+    const label = Object.assign(document.createElement("label"), { className: "pick" });
+    label.append(all, `Pilih semua (${picks.length})`);
+    picks[0].closest(".scroll").before(label);
+    all.addEventListener("change", () => picks.forEach((pick) => (pick.checked = all.checked)));
+    picks.forEach((pick) => pick.addEventListener("change", () => (all.checked = picks.every((one) => one.checked))));
+  }
 
   const form = document.querySelector("form[data-sums]");
   if (!form) return;

@@ -1,28 +1,33 @@
 //! Account administration: listing, creating, changing and resetting accounts, and ending their sessions.
 //!
 //! Invariant: a caller sees and changes only accounts in its scope. Auditors see all accounts and change none.
-//! Permissions are checked again when a command is applied. A one-time code is shown once, to the caller that requested
+//! Permissions are checked again when a command is applied. A one-time code is shown only to the session that requested
 //! it.
 
+use std::sync::Arc;
+
 use api_contract::credentials::code;
-use api_contract::dto::accounts::{self, AccountEntry, Accounts, CodeIssued, SessionEntry, Sessions};
+use api_contract::dto::accounts::{self, Accounts, CodeIssued, SessionEntry, Sessions};
 use api_contract::dto::outcome::unexpected;
 use api_contract::dto::text::parse_hex;
 use api_contract::error::{Code, Problem};
 use api_contract::limits::JSON_BYTES_MAX;
+use api_http::address::client_address;
 use axum::Extension;
 use axum::extract::{Path, Request, State};
-use axum::http::StatusCode;
+use axum::http::header::AUTHORIZATION;
+use axum::http::{Extensions, HeaderMap, StatusCode};
 use axum::response::Response;
 use serde_json::Value;
 use tally::account::{Account, Role, Scope};
 use tally::command::{AccountDefinition, Command, Item, NewCredential, RequestIdentity};
+use tally::contact::ContactChange;
 use tally::outcome::{Answer, Outcome};
 
 use super::bodies::{identity, read_write};
 use super::params::Params;
 use super::responses::{no_content, no_store};
-use super::{HandlerState, ViewStamp, json, listed, replayed};
+use super::{HandlerState, ViewStamp, contacts, json, listed, replayed};
 use crate::auth::Caller;
 use crate::auth::cursor::SessionCursor;
 
@@ -46,6 +51,7 @@ pub(super) fn may_list(caller: &Caller) -> Result<(), Problem> {
 pub(super) async fn list(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
+    extensions: Extensions,
     params: Params,
 ) -> Result<Response, Problem> {
     let options = params.read_options()?;
@@ -59,16 +65,29 @@ pub(super) async fn list(
     let within = within.transpose()?;
     let prefix = params.words("q")?.unwrap_or_default().to_owned();
     let after = params.one("next")?.unwrap_or_default().to_owned();
+    let holder = params.words("holder")?.map(str::to_owned);
     may_list(&caller)?;
     let view = state.view(options).await?;
     let mut entries = Vec::new();
     let mut next = None;
-    let scanned = view.accounts_named(&prefix, &after, SCANNED_ROWS_MAX)?;
+    let scanned = if let Some(holder) = holder {
+        let own = caller.account.scope;
+        let (scope, view) =
+            (within.filter(|place| own.covers_scope(*place)).unwrap_or(own), Arc::clone(&view));
+        let search = move || contacts::search(view.as_ref(), scope, &holder);
+        let mut found = state.api.0.private_scans.run(client_address(&extensions), search).await??;
+        found.retain(|one| {
+            one.username > after && one.username.starts_with(&prefix) && may_see(&caller.account, one)
+        });
+        found
+    } else {
+        view.accounts_named(&prefix, &after, SCANNED_ROWS_MAX)?
+    };
     let whole = scanned.len() < SCANNED_ROWS_MAX;
     for (position, account) in scanned.iter().enumerate() {
         let is_within = within.is_none_or(|place| place.covers_scope(account.scope));
         if may_see(&caller.account, account) && is_within && role.is_none_or(|role| role == account.role) {
-            entries.push(AccountEntry::of(account));
+            entries.push(contacts::entry(view.as_ref(), &caller.account, account)?);
         }
         let last = position + 1 == scanned.len();
         let ended = last && whole;
@@ -135,9 +154,9 @@ async fn define_account(
     state: &HandlerState,
     caller: &Caller,
     request: RequestIdentity,
-    definition: AccountDefinition,
+    definition: (AccountDefinition, ContactChange),
 ) -> Result<Answer, Problem> {
-    let command = Command::DefineAccounts(vec![definition]);
+    let command = Command::define_accounts([definition]);
     let answer = state.submit_one(caller.principal(), Item { request: Some(request), command }).await?;
     match &answer.outcome {
         Outcome::Defined { .. } => Ok(answer),
@@ -156,12 +175,27 @@ async fn define_account(
 /// Builds the response to an account change: the updated account, and its new one-time code if one was issued.
 async fn code_issued(
     state: &HandlerState,
+    caller: &Caller,
     username: &str,
     code: Option<String>,
 ) -> Result<CodeIssued, Problem> {
-    let account = state.linearizable().await?.account_named(username)?;
-    let account = account.ok_or_else(|| Problem::new(Code::Internal))?;
-    Ok(CodeIssued { account: AccountEntry::of(&account), code })
+    let view = state.linearizable().await?;
+    let account = view.account_named(username)?.ok_or_else(|| Problem::new(Code::Internal))?;
+    // A retry has made a code too. It counts only if it is the stored one.
+    let stored = account.code.as_ref().map(|code| code.digest);
+    let code = code.filter(|code| stored.is_some() && code::digest(username, code) == stored);
+    Ok(CodeIssued { account: contacts::entry(view.as_ref(), &caller.account, &account)?, code })
+}
+
+/// The secret from which a code is derived if the caller wants a retry to get the same one: the session's token, which no
+/// node stores.
+fn code_secret(params: &Params, headers: &HeaderMap) -> Result<Option<String>, Problem> {
+    let token = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
+    Ok(params.flag("same_code")?.then_some(token).flatten().map(str::to_owned))
+}
+
+fn new_code(secret: Option<String>, request: RequestIdentity, username: &str) -> Result<String, Problem> {
+    secret.map_or_else(code::new, |secret| Ok(code::derived(&secret, &request.key.0, username)))
 }
 
 /// Fails unless the caller's role governs any account.
@@ -173,16 +207,18 @@ fn may_change(caller: &Caller) -> Result<(), Problem> {
 pub(super) async fn create(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
+    params: Params,
     request: Request,
 ) -> Result<Response, Problem> {
     may_change(&caller)?;
+    let secret = code_secret(&params, request.headers())?;
     let (request, body) = read_write(request, JSON_BYTES_MAX).await?;
-    let (username, role, scope) = accounts::NewAccountBody::parse(&body)?;
+    let (username, role, scope, contact) = accounts::NewAccountBody::parse(&body)?;
     let governs = caller.account.role.governs(role) && caller.account.scope.covers_scope(scope);
     if !governs {
         return Err(Problem::new(Code::Forbidden));
     }
-    let code = code::new()?;
+    let code = new_code(secret, request, &username)?;
     let credential = NewCredential::Code(digest(&username, &code)?);
     let known = state.linearizable().await?;
     let taken =
@@ -191,8 +227,8 @@ pub(super) async fn create(
         return Err(Problem::with_detail(Code::InvalidState, texts::username_taken()));
     }
     let definition = AccountDefinition { username: username.clone(), role, scope, credential, active: true };
-    let answer = define_account(&state, &caller, request, definition).await?;
-    let issued = code_issued(&state, &username, (!answer.replay).then_some(code)).await?;
+    let answer = define_account(&state, &caller, request, (definition, contact)).await?;
+    let issued = code_issued(&state, &caller, &username, Some(code)).await?;
     Ok(no_store(replayed(json(StatusCode::CREATED, &issued)?, answer.replay)))
 }
 
@@ -217,14 +253,16 @@ pub(super) async fn change(
         credential: NewCredential::Kept,
         active: change.active.unwrap_or(before.active),
     };
-    let answer = define_account(&state, &caller, request, definition).await?;
-    let mut account = code_issued(&state, &username, None).await?.account;
+    let answer = define_account(&state, &caller, request, (definition, change.contact.clone())).await?;
+    let mut account = code_issued(&state, &caller, &username, None).await?.account;
     if answer.replay {
         // This is a replay, and another request may have changed the account in the meantime. Return the values that
         // the original request set.
         account.role = change.role.map_or(account.role, |role| role.name().to_owned());
         account.scope = change.scope.map_or(account.scope, |scope| scope.to_string());
         account.active = change.active.unwrap_or(account.active);
+        account.holder = change.contact.holder.unwrap_or(account.holder);
+        account.phone = change.contact.phone.unwrap_or(account.phone);
     }
     Ok(replayed(json(StatusCode::OK, &account)?, answer.replay))
 }
@@ -234,15 +272,17 @@ pub(super) async fn reset(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
     Path(username): Path<String>,
+    params: Params,
     request: Request,
 ) -> Result<Response, Problem> {
+    let secret = code_secret(&params, request.headers())?;
     let request = identity(&request.into_parts().0, &Value::Null)?;
     let Account { role, scope, active, .. } = account_to_change(&state, &caller, &username).await?;
-    let code = code::new()?;
+    let code = new_code(secret, request, &username)?;
     let credential = NewCredential::Code(digest(&username, &code)?);
     let definition = AccountDefinition { username: username.clone(), role, scope, credential, active };
-    let answer = define_account(&state, &caller, request, definition).await?;
-    let issued = code_issued(&state, &username, (!answer.replay).then_some(code)).await?;
+    let answer = define_account(&state, &caller, request, (definition, ContactChange::KEEP)).await?;
+    let issued = code_issued(&state, &caller, &username, Some(code)).await?;
     Ok(no_store(replayed(json(StatusCode::OK, &issued)?, answer.replay)))
 }
 

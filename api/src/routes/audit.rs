@@ -2,10 +2,12 @@
 
 use api_contract::dto::audit::AuditPage;
 use api_contract::error::{Code, Problem};
-use api_reads::audit::line;
+use api_http::address::client_address;
+use api_reads::audit::{self, Filter};
 use api_reads::ports::AuditPosition;
 use axum::Extension;
 use axum::extract::State;
+use axum::http::Extensions;
 use axum::response::Response;
 use tally::account::Role;
 use tally::region::RegionCode;
@@ -18,22 +20,27 @@ use crate::auth::Caller;
 pub(super) async fn read(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
+    extensions: Extensions,
     params: Params,
 ) -> Result<Response, Problem> {
     let options = params.read_options()?;
     let limit = params.limit()?;
     let after = params.after(AuditPosition::parse)?;
+    let filter = Filter {
+        has_steps: params.flag("forms")?,
+        account: params.one("account")?.map(str::to_owned),
+        event: params.one("event")?.map(str::to_owned),
+        last_index: params.number("until", 0, u64::MAX)?.unwrap_or(u64::MAX),
+    };
     let account = &caller.account;
     let whole_country = account.scope.covers_region(RegionCode::NATION);
     if account.role != Role::Auditor && (account.role != Role::SuperAdmin || !whole_country) {
         return Err(Problem::new(Code::Forbidden));
     }
     let view = state.view(options).await?;
-    let mut records = view.audit(after, limit + 1)?;
-    let more = records.len() > limit;
-    records.truncate(limit);
-    let next = records.last().filter(|_| more).map(|(place, _)| place.to_string());
-    let lines = records.iter().map(|(place, record)| line(view.as_ref(), *place, record));
-    let records = lines.collect::<Result<_, _>>()?;
-    listed(ViewStamp::of(view.as_ref()), &params, next, |next| AuditPage { records, next })
+    let stamp = ViewStamp::of(view.as_ref());
+    let scan = move || audit::page(view.as_ref(), after, limit, &filter);
+    let (records, next) = state.api.0.private_scans.run(client_address(&extensions), scan).await??;
+    let next = next.map(|position| position.to_string());
+    listed(stamp, &params, next, |next| AuditPage { records, next })
 }

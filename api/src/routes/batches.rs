@@ -20,7 +20,6 @@ use axum::http::header::CONTENT_LENGTH;
 use axum::http::request::Parts;
 use axum::response::Response;
 use tally::account::Role;
-use tally::audit::RejectionKind;
 use tally::command::{Command, FormStep, Item, RequestIdentity};
 use tally::form::Form;
 use tally::ids::{RequestKey, hex};
@@ -101,7 +100,7 @@ pub(super) async fn submit(
             }
             Err(problem) => {
                 if problem.code == Code::Forbidden {
-                    state.record_rejection(RejectionKind::Denied, &caller.account.username, address);
+                    state.record_denial(&caller.account.username, address, "POST /api/v1/batches");
                 }
                 refused(key, &problem, id)
             }

@@ -7,12 +7,13 @@ use api_contract::dto::master::{AccountRequest, Secret};
 use api_contract::error::{Code, Problem};
 use tally::account::Account;
 use tally::command::{AccountDefinition, NewCredential};
+use tally::contact::ContactChange;
 
 use super::HandlerState;
 
 /// The account definitions to propose. `kept` lists the existing accounts whose credential stays unchanged.
 pub(super) struct Credentials {
-    pub(super) accounts: Vec<AccountDefinition>,
+    pub(super) accounts: Vec<(AccountDefinition, ContactChange)>,
     pub(super) kept: BTreeSet<String>,
 }
 
@@ -76,13 +77,8 @@ pub(super) async fn credentials(
         };
         // Resending an account list must not reactivate an account that was disabled in the meantime.
         let active = request.active.unwrap_or_else(|| !inactive.contains(&request.username));
-        accounts.push(AccountDefinition {
-            username: request.username,
-            role: request.role,
-            scope: request.scope,
-            credential,
-            active,
-        });
+        let AccountRequest { username, role, scope, contact, .. } = request;
+        accounts.push((AccountDefinition { username, role, scope, credential, active }, contact));
     }
     Ok(Credentials { accounts, kept })
 }

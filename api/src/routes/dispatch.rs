@@ -131,6 +131,7 @@ fn officer(call: OfficerCall, method: MethodFilter, listener: Listener) -> Handl
         Call::DryRun => on(method, dry_runs::run),
         Call::GetElectionReadiness if at_ops => on(method, readiness::by_operator),
         Call::GetElectionReadiness => on(method, readiness::by_account),
+        Call::ListNodesReadiness => on(method, readiness::of_all_nodes),
         Call::ReloadPages => on(method, upkeep::reload_pages),
         Call::GetRescan if at_ops => on(method, attachments::progress),
         Call::GetRescan => on(method, upkeep::rescan_progress),

@@ -19,7 +19,7 @@ use tally::station::{EventKind, ImportMark, Station, Tally, TallyState};
 
 use super::params::Params;
 use super::reading::contest_or_election;
-use super::{HandlerState, ViewStamp, listed};
+use super::{HandlerState, ViewStamp, contacts, listed};
 use crate::auth::Caller;
 
 /// `has_read` searches at most this many of a form's newest events for a review or correction by the caller.
@@ -120,6 +120,9 @@ pub(super) async fn list(
                 || caller.account.role.reviews()
                     && has_read(view.as_ref(), own, station, &tally, caller.account.id)?;
         }
+        if let Some(station) = StationCode::parse(&entry.station).filter(|_| entry.state == "absent") {
+            entry.officers = contacts::officers(view.as_ref(), &caller.account, station)?;
+        }
         forms.push(entry);
     }
     let (contest, region) = (contest.id.to_string(), region.to_string());
@@ -193,5 +196,6 @@ fn entry(station: &Station, village: &str, tally: Option<&Tally>) -> FormEntry {
         updated_at: tally.map(|tally| time(tally.at)),
         seen: false,
         own: false,
+        officers: Vec::new(),
     }
 }

@@ -23,6 +23,7 @@ use tally::command::{
     AccountDefinition, Command, Item, NewCredential, Principal, RegionDefinition, RequestIdentity,
     StationDefinition,
 };
+use tally::contact::ContactChange;
 use tally::contest::Contest;
 use tally::ids::RequestKey;
 use tally::outcome::{Answer, DefinitionProblem, Outcome, Refusal};
@@ -178,18 +179,20 @@ fn contest_parts(contests: Vec<Contest>) -> Result<Vec<Part>, Problem> {
         .collect())
 }
 
-fn account_parts(accounts: Vec<AccountDefinition>) -> Vec<Part> {
-    let bytes = |account: &AccountDefinition| {
+fn account_parts(accounts: Vec<(AccountDefinition, ContactChange)>) -> Vec<Part> {
+    let bytes = |(account, contact): &(AccountDefinition, ContactChange)| {
         let secret = match &account.credential {
             NewCredential::Kept => 0,
             NewCredential::Password(hash) => hash.len(),
             NewCredential::Code(digest) => digest.len(),
         };
-        account.username.len() + secret
+        account.username.len()
+            + secret
+            + contact.holder.iter().chain(&contact.phone).map(String::len).sum::<usize>()
     };
     let accounts = chunks(accounts, bytes).into_iter();
     accounts
-        .map(|(offset, chunk)| Part { command: Command::DefineAccounts(chunk), list: "accounts", offset })
+        .map(|(offset, chunk)| Part { command: Command::define_accounts(chunk), list: "accounts", offset })
         .collect()
 }
 

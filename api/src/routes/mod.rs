@@ -16,6 +16,7 @@ mod catalog;
 mod complaints;
 mod compression;
 mod console;
+mod contacts;
 mod credentials;
 mod diagnostics;
 mod dispatch;
@@ -54,6 +55,7 @@ mod resume;
 mod search;
 mod session;
 mod short_path;
+mod shown;
 mod slow;
 mod sms;
 mod steps;
@@ -90,7 +92,7 @@ use dry_run_state::{DRY_RUNS_MAX, DryRunState};
 use meters::Meters;
 use responses::{json, listed, page, replayed};
 use tally::account::Account;
-use tally::audit::RejectionKind;
+use tally::audit::{REQUESTS_LEVEL, RejectionKind};
 use tally::command::{Header, Item, Principal};
 use tally::ids::RequestKey;
 use tally::outcome::Answer;
@@ -119,6 +121,8 @@ pub struct ApiSettings {
     pub readers: Option<tokio::runtime::Handle>,
     /// Maximum number of concurrent uploads. Each holds a temporary file.
     pub uploads_max: usize,
+    /// The commands that the back office runs for a clerk. Without them, it cannot load an election or print cards.
+    pub commands: Option<Arc<dyn api_desk::back_office::Commands>>,
 }
 
 /// The state that all routers of one node share: the interfaces to the node (`Ports`), counters and limits.
@@ -131,6 +135,9 @@ struct ApiState {
     anonymous: api_http::Pacer,
     health_checks: api_http::Pacer,
     common_url: Option<String>,
+    commands: Option<Arc<dyn api_desk::back_office::Commands>>,
+    /// Searches by the name of an account's holder, and pages of the audit log.
+    private_scans: BlockingPool,
     trends: Arc<Trends>,
     history: History,
     coverage: readiness::CoverageCache,
@@ -177,16 +184,24 @@ impl Api {
         self.0.leaving.send_replace(true);
     }
 
+    /// What this node reports to a peer that checks the readiness. `None` if it cannot read its state.
+    pub async fn readiness_for_peer(&self) -> Option<api_contract::dto::readiness::Readiness> {
+        readiness::of_node(&HandlerState::new(self, Listener::Ops), false).await.ok()
+    }
+
     /// The counters that this node's listeners update. They are exported with the other metrics.
     pub fn counters(&self) -> ListenerCounters {
         self.0.meters.listeners.clone()
     }
 
     pub fn new(ports: Ports, publisher: Arc<Publisher>, settings: ApiSettings) -> Self {
-        let ApiSettings { address_limits, common_url, sms_numbers, readers, uploads_max } = settings;
+        let ApiSettings { address_limits, common_url, sms_numbers, readers, uploads_max, commands } =
+            settings;
         Self(Arc::new(ApiState {
             ports,
             common_url,
+            commands,
+            private_scans: BlockingPool::new(SlotPool::new(64, 32), 2),
             readers,
             anonymous: api_http::Pacer::default(),
             health_checks: api_http::Pacer::default(),
@@ -305,7 +320,15 @@ impl HandlerState {
 
     /// Reports a refused attempt to the audit log.
     fn record_rejection(&self, sighting: RejectionKind, username: &str, from: IpAddr) {
-        self.api.0.sightings.record_rejection(&self.ports().commands, sighting, username, from);
+        self.api.0.sightings.record_rejection(&self.ports().commands, sighting, username, from, "");
+    }
+
+    /// Reports a request that the account has no right to make. `request` is its method and path.
+    fn record_denial(&self, username: &str, from: IpAddr, request: &str) {
+        let Ports { commands, queries, .. } = self.ports();
+        let ledger = queries.local().and_then(|view| view.ledger());
+        let request = if ledger.is_ok_and(|ledger| ledger.level >= REQUESTS_LEVEL) { request } else { "" };
+        self.api.0.sightings.record_rejection(commands, RejectionKind::Denied, username, from, request);
     }
 
     /// Refuses a write that exceeds the account's rate limit (R30), and records the refusal in the audit log. A retry

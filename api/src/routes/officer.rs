@@ -10,7 +10,6 @@ use axum::extract::{MatchedPath, Request, State};
 use axum::http::Method;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
-use tally::audit::RejectionKind;
 use tally::command::{Command, Item};
 
 use super::envelope::envelope;
@@ -34,11 +33,17 @@ pub(crate) fn router(api: &Api) -> Router {
     let is_demo = move || node.ports().queries.freshness().demo;
     let queries = Arc::clone(&state.ports().queries);
     let is_rehearsal = move || Some(queries.local().ok()?.ledger().ok()?.master_data.rehearsal.is_some());
-    let desk = api_desk::back_office::router(whole(calls()), is_demo, is_rehearsal, organiser.clone());
-    let pages = super::public::pages(api)
-        .merge(api_site::web::entry::routes(organiser))
-        .merge(desk)
-        .merge(lapor::pages(&state));
+    let public_pages = super::public::pages(api);
+    let desk = api_desk::back_office::router(
+        // The cards need the logo, which is a file of the site.
+        whole(calls().merge(public_pages.clone())),
+        is_demo,
+        is_rehearsal,
+        organiser.clone(),
+        api.0.commands.clone(),
+    );
+    let pages =
+        public_pages.merge(api_site::web::entry::routes(organiser)).merge(desk).merge(lapor::pages(&state));
     whole(calls().merge(pages))
 }
 
@@ -105,9 +110,10 @@ pub(super) async fn with_session<F: Future<Output = Response>>(
     }
     api_desk::bodies::charge_to(request.extensions(), &caller.account.username);
     let (username, address) = (caller.account.username.clone(), client_address(request.extensions()));
+    let asked = [request.method().as_str(), request.uri().path()].join(" ");
     let response = handler(caller, request).await;
     if response.extensions().get::<Problem>().is_some_and(|problem| problem.code == Code::Forbidden) {
-        state.record_rejection(RejectionKind::Denied, &username, address);
+        state.record_denial(&username, address, &asked);
     }
     Ok(response)
 }

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use api_contract::dto::readiness::{Coverage, Readiness};
+use api_contract::dto::readiness::{Coverage, NodesReadiness, Readiness};
 use api_contract::error::{Code, Problem};
 use api_reads::ports::ReadError;
 use axum::Extension;
@@ -102,17 +102,34 @@ impl CoverageCache {
 }
 
 /// The facts describe the whole cluster, so only a national super admin reads them.
+fn may_read(Caller { account, .. }: &Caller) -> Result<(), Problem> {
+    let may = account.role == Role::SuperAdmin && account.scope == Scope::Region(RegionCode::NATION);
+    if may { Ok(()) } else { Err(Problem::new(Code::Forbidden)) }
+}
+
 pub(super) async fn by_account(
     state: State<HandlerState>,
     Extension(caller): Extension<Caller>,
 ) -> Result<Response, Problem> {
-    if caller.account.role != Role::SuperAdmin || caller.account.scope != Scope::Region(RegionCode::NATION) {
-        return Err(Problem::new(Code::Forbidden));
-    }
+    may_read(&caller)?;
     by_operator(state).await
 }
 
 pub(super) async fn by_operator(State(state): State<HandlerState>) -> Result<Response, Problem> {
+    json(StatusCode::OK, &of_node(&state, true).await?).map(no_store)
+}
+
+pub(super) async fn of_all_nodes(
+    State(state): State<HandlerState>,
+    Extension(caller): Extension<Caller>,
+) -> Result<Response, Problem> {
+    may_read(&caller)?;
+    let (own, mut nodes) = tokio::join!(of_node(&state, true), state.ports().operations.readiness_of_peers());
+    nodes.insert(0, own?);
+    json(StatusCode::OK, &NodesReadiness { nodes }).map(no_store)
+}
+
+pub(super) async fn of_node(state: &HandlerState, has_coverage: bool) -> Result<Readiness, Problem> {
     let (ports, shared) = (state.ports(), &state.api.0);
     let view = ports.queries.local()?;
     let ledger = view.ledger()?;
@@ -126,8 +143,9 @@ pub(super) async fn by_operator(State(state): State<HandlerState>) -> Result<Res
         Register { rows: stations + ledger.accounts, contests, master_data_index: ledger.master_data.index };
     let queries = Arc::clone(&ports.queries);
     let counting = shared.coverage.read(register, move || api_reads::coverage::count(queries.as_ref()));
-    let (scan, coverage) = tokio::join!(trial_scan(&state), counting);
-    let readiness = Readiness {
+    let counting = async { if has_coverage { counting.await } else { None } };
+    let (scan, coverage) = tokio::join!(trial_scan(state), counting);
+    Ok(Readiness {
         cluster: ports.operations.status(),
         common_url: shared.common_url.clone(),
         scanned: scan == Some(Ok(())),
@@ -136,8 +154,7 @@ pub(super) async fn by_operator(State(state): State<HandlerState>) -> Result<Res
         untried: ledger.leaves == 0 && ledger.master_data.rehearsal_ended_at.is_none(),
         rehearsal_until: ends_by_itself.and(poll_day).map(|day| day.to_string()),
         coverage,
-    };
-    json(StatusCode::OK, &readiness).map(no_store)
+    })
 }
 
 /// `None` if this node takes no photos, or has no scanner to try.

@@ -15,7 +15,7 @@ use tally::outcome::Outcome;
 use super::precheck::{self, Precondition};
 use super::reading::contest_named;
 use super::tallies::{FormWrite, read_request, target, unconditional};
-use super::{HandlerState, imports, json, replayed, resends};
+use super::{HandlerState, imports, json, replayed, resends, shown};
 use crate::auth::Caller;
 
 pub(super) async fn hold(
@@ -69,6 +69,7 @@ async fn certifier_step(
     request: Request,
     form_step: impl FnOnce(u32, StepRequest) -> FormStep,
 ) -> Result<Response, Problem> {
+    let principal = shown::principal(&state, principal, request.headers())?;
     let write = read_request(&state, caller, Role::certifies, request).await?;
     let step = steps::StepBody::parse(&write.body)?;
     conditional_on_revision(&write)?;
@@ -91,6 +92,7 @@ pub(super) async fn review(
     Path((contest, station)): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
+    let principal = shown::principal(&state, caller.principal(), request.headers())?;
     let write = read_request(&state, &caller, Role::reviews, request).await?;
     conditional_on_revision(&write)?;
     let (target, form) = precheck::check_state(&state, |view| {
@@ -105,7 +107,7 @@ pub(super) async fn review(
     };
     let (contest, station) = (target.contest.id, target.station.code);
     let command = FormStep::Review { revision, form: form.clone() }.on(contest, station);
-    let (outcome, replay) = submit(&state, caller.principal(), &write, command).await?;
+    let (outcome, replay) = submit(&state, principal, &write, command).await?;
     let subject = Subject { form: &form, contest: &target.contest, station: &target.station };
     let reviewed = steps::reviewed(&outcome, subject).map_err(|problem| Problem { replay, ..problem })?;
     Ok(replayed(json(StatusCode::OK, &reviewed)?, replay))

@@ -22,7 +22,7 @@ use tally::station::{Station, Submission};
 
 use super::precheck::{self, Precondition};
 use super::reading::{contest_named, station_by_code};
-use super::{HandlerState, json, replayed, resends};
+use super::{HandlerState, json, replayed, resends, shown};
 use crate::auth::Caller;
 
 /// The contest and station of a write, checked to exist and to be writable by the caller.
@@ -167,6 +167,7 @@ pub(super) async fn put(
         None => Box::pin(check(&state, &caller, names, parse_request(&parts, &bytes)?)).await?,
     };
     let principal = resends::principal(&state, &caller, &parts.headers)?;
+    let principal = shown::principal(&state, principal, &parts.headers)?;
     // Release the connection's read buffer and the body before the long wait for the commit.
     drop((parts, bytes));
     state.limit_write_rate(&caller.account, expected != Precondition::Absent, request.key, address)?;

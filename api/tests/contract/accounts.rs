@@ -257,7 +257,7 @@ async fn audit_log_records_failed_sign_ins_and_denied_requests() {
         (&json!("petugas"), &json!("system"), &json!("3"), &json!("10.0.0.9"))
     );
     let denied = records.iter().find(|record| record["event"] == "denied").expect("a denial");
-    assert_eq!(denied["subject"], "petugas");
+    assert_eq!([&denied["subject"], &denied["details"]["request"]], ["petugas", "GET /api/v1/audit"]);
     let signed_in = records
         .iter()
         .filter(|record| record["event"] == "signed_in" && record["subject"] == "petugas")

@@ -85,6 +85,7 @@ fn reads() -> Vec<RightsCase> {
         scoped(read("/api/v1/requests/00000000-0000-4000-8000-000000000000?account=ACCOUNT")),
         read("/api/v1/attachments/rescan"),
         read("/api/v1/readiness"),
+        read("/api/v1/readiness/nodes"),
         read("/api/v1/stations/STATION/complaints"),
         read("/api/v1/complaints"),
         read("/api/v1/me/sms"),

@@ -30,6 +30,7 @@ use crate::monitor::Monitor;
 use crate::propose::Proposals;
 use crate::propose::checks::WriteChecks;
 use crate::read::Reads;
+use crate::reports::Reports;
 use crate::rpc::fence::Fence;
 use crate::rpc::heartbeats::Heartbeats;
 use crate::rpc::transfers::Transfers;
@@ -87,6 +88,7 @@ pub(crate) struct Features<E: Engine> {
     pub(crate) membership: Arc<Membership<E>>,
     pub(super) housekeeping: Arc<Housekeeping<E>>,
     pub(crate) secret: Arc<SharedSecret<E>>,
+    pub(crate) reports: Arc<Reports<E>>,
     contact: Arc<LeaderContact>,
 }
 
@@ -143,6 +145,7 @@ impl<E: Engine> Features<E> {
         let housekeeping =
             Arc::new(Housekeeping::new(raft.clone(), node.clone(), transfers.clone(), applied_bytes));
         let secret = Arc::new(SharedSecret::new(node.clone()));
+        let reports = Arc::new(Reports::new(node.clone()));
 
         Self {
             raft,
@@ -165,6 +168,7 @@ impl<E: Engine> Features<E> {
             membership,
             housekeeping,
             secret,
+            reports,
             contact,
         }
     }
@@ -185,6 +189,7 @@ impl<E: Engine> Features<E> {
             disk: self.disk.clone(),
             fitness: self.fitness.clone(),
             secret: self.secret.clone(),
+            reports: self.reports.clone(),
         };
         PeerServer::new(node.clone(), handlers)
     }

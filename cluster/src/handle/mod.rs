@@ -122,6 +122,16 @@ impl<E: Engine> Cluster<E> {
         self.features().secret.copies_of_peers().await
     }
 
+    /// Waits until peers ask for this node's report.
+    pub async fn report_requests(&self) -> Vec<crate::ReportRequest> {
+        self.features().reports.requests().await
+    }
+
+    /// The peers' answers to [`Self::report_requests`]. Leaves out a peer that is silent for four seconds.
+    pub async fn reports_of_peers(&self) -> Vec<Bytes> {
+        self.features().reports.of_peers().await
+    }
+
     /// Closes all peer connections, inbound and outbound. On reconnecting, both sides present their certificates again,
     /// so a peer with an untrusted certificate loses access.
     pub fn reconnect(&self) {

@@ -112,6 +112,7 @@ impl<E: Engine> Proposals<E> {
             | Principal::Session { .. }
             | Principal::Import { .. }
             | Principal::Resend { .. }
+            | Principal::Shown { .. }
             | Principal::Sms { .. } => self.admission.enter(count, bytes),
         }
     }
@@ -221,6 +222,7 @@ impl<E: Engine> Proposals<E> {
             Principal::Session { .. }
             | Principal::Import { .. }
             | Principal::Resend { .. }
+            | Principal::Shown { .. }
             | Principal::Sms { .. }
             | Principal::Public => match self.admission.queue().enter(distance, deadline).await {
                 Ok(slot) => Some(slot),

@@ -93,10 +93,11 @@ pub(super) fn weight(item: &Item) -> usize {
                 Amendment::CorrectContest(contest) | Amendment::RetireContest { successor: Some(contest), .. },
             reason,
         } => contest_bytes(contest) + reason.len(),
-        Command::DefineAccounts(accounts) => accounts
-            .iter()
-            .map(|account| account.username.len() + credential_bytes(&account.credential) + 32)
-            .sum(),
+        Command::DefineAccounts(accounts) => accounts_bytes(accounts),
+        Command::DefineAccountsWithContacts { accounts, contacts } => {
+            let texts = contacts.iter().flat_map(|contact| contact.holder.iter().chain(&contact.phone));
+            accounts_bytes(accounts) + 8 * contacts.len() + texts.map(String::len).sum::<usize>()
+        }
         Command::OpenSession { proof, .. } => match proof {
             Proof::Password(hash) => hash.len(),
             Proof::Code { .. } => 48,
@@ -116,11 +117,18 @@ pub(super) fn weight(item: &Item) -> usize {
             portraits.map(|image| image.bytes.len()).sum::<usize>() + 340 * profiles.len()
         }
         Command::ExpireSessions(sessions) => 16 * sessions.len(),
+        Command::ObserveRequests(seen) => {
+            seen.iter().map(|one| one.observation.username.len() + one.request.len() + 36).sum()
+        }
         Command::Observe(seen) => seen.iter().map(|observation| observation.username.len() + 32).sum(),
         Command::Amend { reason, .. } | Command::WithdrawAttachment { reason, .. } => reason.len(),
         Command::OnForm { step, .. } => step_bytes(step),
     };
     variable + FIXED
+}
+
+fn accounts_bytes(accounts: &[tally::command::AccountDefinition]) -> usize {
+    accounts.iter().map(|account| account.username.len() + credential_bytes(&account.credential) + 32).sum()
 }
 
 fn step_bytes(step: &FormStep) -> usize {

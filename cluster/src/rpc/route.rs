@@ -22,6 +22,7 @@ pub(crate) enum Route {
     Points,
     Sums,
     Secret,
+    Report,
     SnapshotOffer,
     SnapshotStream,
     SnapshotFinish,
@@ -32,7 +33,7 @@ pub(crate) enum Route {
 }
 
 impl Route {
-    const ALL: [Self; 21] = [
+    const ALL: [Self; 22] = [
         Self::Append,
         Self::Heartbeat,
         Self::Vote,
@@ -47,6 +48,7 @@ impl Route {
         Self::Points,
         Self::Sums,
         Self::Secret,
+        Self::Report,
         Self::SnapshotOffer,
         Self::SnapshotStream,
         Self::SnapshotFinish,
@@ -77,6 +79,7 @@ impl Route {
             Self::Points => "https://rakit/peer/1/points",
             Self::Sums => "https://rakit/peer/1/sums",
             Self::Secret => "https://rakit/peer/1/secret",
+            Self::Report => "https://rakit/peer/1/report",
             Self::SnapshotOffer => "https://rakit/peer/1/snapshot/offer",
             Self::SnapshotStream => "https://rakit/peer/1/snapshot/stream",
             Self::SnapshotFinish => "https://rakit/peer/1/snapshot/finish",

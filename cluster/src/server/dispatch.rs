@@ -20,6 +20,7 @@ use crate::local::LocalNode;
 use crate::membership::Membership;
 use crate::propose::Proposals;
 use crate::read::Reads;
+use crate::reports::Reports;
 use crate::rpc::body::{PeerBody, collect};
 use crate::rpc::route::Route;
 use crate::rpc::wire;
@@ -42,6 +43,7 @@ pub(crate) struct Handlers<E: Engine> {
     pub(crate) disk: Arc<DiskMonitor<E>>,
     pub(crate) fitness: Arc<Fitness<E>>,
     pub(crate) secret: Arc<SharedSecret<E>>,
+    pub(crate) reports: Arc<Reports<E>>,
 }
 
 impl<E: Engine> Handlers<E> {
@@ -90,6 +92,10 @@ impl<E: Engine> Handlers<E> {
             Route::Secret => {
                 wire::query::SECRET_REQUEST.decode(read_frame(body).await?)?;
                 wire::query::SECRET_RESPONSE.encode(&self.secret.copy_for(peer))
+            }
+            Route::Report => {
+                wire::query::REPORT_REQUEST.decode(read_frame(body).await?)?;
+                wire::query::REPORT_RESPONSE.encode(&self.reports.own_for(peer).await)
             }
             Route::SnapshotOffer => {
                 let manifest = wire::snapshot::OFFER.decode(read_frame(body).await?)?;

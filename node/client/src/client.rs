@@ -7,9 +7,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api_contract::client::{Call, CallResponse, ClientError, ClientSettings};
+use api_contract::client::{Call, CallResponse, ClientError, ClientSettings, Transport};
 use api_contract::dto::status::Status;
 use api_contract::error::ProblemBody;
+use api_loading::commands::Session;
 use futures_util::future::BoxFuture;
 use http::Method;
 use node_setup::failure::Failure;
@@ -43,7 +44,7 @@ pub struct Credentials {
 }
 
 pub struct Client {
-    inner: api_contract::client::Client<HttpTransport>,
+    inner: api_contract::client::Client<dyn Transport>,
     endpoints: Vec<String>,
     credentials: Option<Credentials>,
     signing_in: tokio::sync::Mutex<()>,
@@ -138,15 +139,32 @@ impl Client {
         patience: Duration,
         attempt: Duration,
     ) -> Result<Self, Failure> {
-        let transport = HttpTransport::new(ca)?;
+        Ok(Self::over(Arc::new(HttpTransport::new(ca)?), endpoints, credentials, patience, attempt))
+    }
+
+    /// A client for master data in a session of the back office. It does not renew that session.
+    pub fn in_session(Session { transport, token }: &Session, patience: Duration) -> Self {
+        let endpoints = vec!["http://desk".to_owned()];
+        let client = Self::over(Arc::clone(transport), endpoints, None, patience, MASTER_DATA_ATTEMPT_MAX);
+        client.inner.set_token(Some(token.clone()));
+        client
+    }
+
+    fn over(
+        transport: Arc<dyn Transport>,
+        endpoints: Vec<String>,
+        credentials: Option<Credentials>,
+        patience: Duration,
+        attempt: Duration,
+    ) -> Self {
         let settings = ClientSettings {
             deadline_ms: units::millis(patience.max(PATIENCE_MIN)),
             attempt_ms: units::millis(attempt),
             backoff_ms_max: BACKOFF_MS_MAX,
             ..ClientSettings::new(endpoints.clone())
         };
-        let inner = api_contract::client::Client::new(Arc::new(transport), settings);
-        Ok(Self { inner, endpoints, credentials, signing_in: tokio::sync::Mutex::default(), patience })
+        let inner = api_contract::client::Client::new(transport, settings);
+        Self { inner, endpoints, credentials, signing_in: tokio::sync::Mutex::default(), patience }
     }
 
     /// The URL of the first node.

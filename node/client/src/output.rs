@@ -21,12 +21,18 @@ const LINE_INTERVAL: Duration = Duration::from_secs(10);
 #[derive(Clone, Debug)]
 pub struct Output {
     json: bool,
+    is_silent: bool,
     notes: Arc<Mutex<Vec<String>>>,
 }
 
 impl Output {
     pub fn new(json: bool) -> Self {
-        Self { json, notes: Arc::default() }
+        Self { json, is_silent: false, notes: Arc::default() }
+    }
+
+    /// Keeps notes and warnings for [`Self::notes`], and prints none.
+    pub fn silent() -> Self {
+        Self { is_silent: true, ..Self::new(true) }
     }
 
     pub const fn json(&self) -> bool {
@@ -85,7 +91,9 @@ impl Output {
 
     /// Prints a warning, even in `--json` mode, and keeps it for [`Self::notes`].
     pub fn warn(&self, text: &str) {
-        node_setup::messages::print_error(text);
+        if !self.is_silent {
+            node_setup::messages::print_error(text);
+        }
         self.keep(text);
     }
 

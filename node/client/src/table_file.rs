@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use api_loading::commands::UNPACKED_BYTES_MAX;
 use node_setup::failure::Failure;
 use node_setup::messages::{language, print_error};
 use node_setup::text;
@@ -49,7 +50,16 @@ pub fn print_faults(faults: impl IntoIterator<Item = Failure>) -> Failure {
 
 /// Reads up to `bytes_max` bytes of text from a file, whatever its encoding.
 pub fn read_text(path: &Path, bytes_max: u64) -> Result<String, Failure> {
-    let input = Input::open(path).map_err(|fault| failure(path.display(), &fault))?;
+    text_of(path, Input::open(path), bytes_max)
+}
+
+/// Like [`read_text`], for a file that a browser has sent under the name `path`.
+pub fn uploaded_text(path: &Path, bytes: &[u8], bytes_max: u64) -> Result<String, Failure> {
+    text_of(path, Input::of_bytes(bytes.to_vec(), UNPACKED_BYTES_MAX), bytes_max)
+}
+
+fn text_of(path: &Path, input: Result<Input, Fault>, bytes_max: u64) -> Result<String, Failure> {
+    let input = input.map_err(|fault| failure(path.display(), &fault))?;
     std::io::read_to_string(std::io::Read::take(input.text(), bytes_max))
         .map_err(|error| Failure::usage(format!("{}: {error}", path.display())))
 }
@@ -62,6 +72,11 @@ impl TableFile {
     /// Opens a table that is compiled into the program.
     pub fn embedded(name: &str, bytes: &[u8]) -> Result<Self, Failure> {
         Self::of(name.to_owned(), Input::of_bytes(bytes.to_vec(), u64::MAX))
+    }
+
+    /// Opens a table that a browser has sent.
+    pub fn uploaded(name: &str, bytes: &[u8]) -> Result<Self, Failure> {
+        Self::of(name.to_owned(), Input::of_bytes(bytes.to_vec(), UNPACKED_BYTES_MAX))
     }
 
     fn of(name: String, input: Result<Input, Fault>) -> Result<Self, Failure> {

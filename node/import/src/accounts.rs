@@ -54,24 +54,37 @@ pub async fn compare<'l>(
     list: &'l AccountList,
     changes: &mut Vec<Change>,
 ) -> Result<Vec<&'l AccountRow>, Failure> {
-    let (mut super_admins, mut next) = (BTreeSet::new(), Some(String::new()));
-    while let Some(after) = next {
-        let path = format!("/api/v1/accounts?consistency=linearizable&limit=1000{after}");
-        let page = client.get::<Accounts>(&path).await?.value;
-        for (stored, row) in
-            page.accounts.iter().filter_map(|stored| Some((stored, list.get(&stored.username)?)))
-        {
+    let mut super_admins = BTreeSet::new();
+    each_stored(client, |stored| {
+        if let Some(row) = list.get(&stored.username) {
             let (new, active) = (row.entry(), stored.active);
             let mut note = |column, values: [&str; 2]| Change::note(changes, &row.username, column, values);
             note("role", [&stored.role, &new.role]);
             note("scope", [&stored.scope, &new.scope]);
             note("active", [&active.to_string(), &new.active.unwrap_or(active).to_string()]);
+            note("holder", [&stored.holder, new.holder.as_ref().unwrap_or(&stored.holder)]);
+            note("phone", [&stored.phone, new.phone.as_ref().unwrap_or(&stored.phone)]);
             super_admins.extend((stored.role == Role::SuperAdmin.name()).then_some(&row.username));
         }
-        next = page.next.map(|name| format!("&next={name}"));
-    }
+    })
+    .await?;
     let matters = |row: &&AccountRow| row.role == Role::SuperAdmin || super_admins.contains(&row.username);
     Ok(list.rows.iter().filter(matters).collect())
+}
+
+/// Passes each account that the caller may see to `visit`.
+pub async fn each_stored(
+    client: &Client,
+    mut visit: impl FnMut(api_contract::dto::accounts::AccountEntry),
+) -> Result<(), Failure> {
+    let mut next = Some(String::new());
+    while let Some(after) = next {
+        let path = format!("/api/v1/accounts?consistency=linearizable&limit=1000{after}");
+        let page = client.get::<Accounts>(&path).await?.value;
+        page.accounts.into_iter().for_each(&mut visit);
+        next = page.next.map(|name| format!("&next={name}"));
+    }
+    Ok(())
 }
 
 /// Sends one request. A dry run decides it as if the rows in `earlier` were stored.

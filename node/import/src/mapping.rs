@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use node_client::table_file::read_text;
+use node_client::table_file::{read_text, uploaded_text};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde::Deserialize;
@@ -73,8 +73,16 @@ pub struct KeyedRows {
 
 impl Mapping {
     pub fn read(path: &Path) -> Result<Self, Failure> {
-        let text = read_text(path, FILE_BYTES_MAX)?;
-        toml::from_str(&text).map_err(|error| Failure::usage(format!("{}: {error}", path.display())))
+        Self::parse(path, &read_text(path, FILE_BYTES_MAX)?)
+    }
+
+    /// Reads a file that a browser has sent under the name `path`.
+    pub fn uploaded(path: &Path, bytes: &[u8]) -> Result<Self, Failure> {
+        Self::parse(path, &uploaded_text(path, bytes, FILE_BYTES_MAX)?)
+    }
+
+    fn parse(path: &Path, text: &str) -> Result<Self, Failure> {
+        toml::from_str(text).map_err(|error| Failure::usage(format!("{}: {error}", path.display())))
     }
 
     /// Gives the columns of `shape` the headings that `[columns]` has for them. An empty heading leaves a column out.

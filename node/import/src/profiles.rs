@@ -33,8 +33,10 @@ struct Entry {
 }
 
 /// The short names and portraits of one file.
+#[derive(Default)]
 pub struct Profiles {
-    directory: PathBuf,
+    /// `None` for an uploaded file, whose paths must not be read on the node.
+    directory: Option<PathBuf>,
     /// All rows of each contest, also those that fill neither column.
     contests: BTreeMap<String, Vec<Entry>>,
     /// The first line whose short name or portrait is not read.
@@ -50,7 +52,7 @@ impl Profiles {
     /// The paths of portraits are relative to the directory of `file`.
     pub fn beside(file: &Path) -> Self {
         let directory = file.parent().map(Path::to_owned).unwrap_or_default();
-        Self { directory, contests: BTreeMap::new(), unread_line: None }
+        Self { directory: Some(directory), ..Self::default() }
     }
 
     /// Reads a list of candidates that [`crate::candidates::read`] has accepted. `path` is that of `file`.
@@ -78,13 +80,13 @@ impl Profiles {
     pub fn add(&mut self, row: &Row, contest: &str, number: u32) -> Result<(), Fault> {
         let short_name =
             filled(row, SHORT_NAME).map(|_| row.name(SHORT_NAME, SHORT_NAME_BYTES_MAX)).transpose()?;
-        let is_link = row.cell(PORTRAIT).contains("://");
-        if is_link {
+        let directory = self.directory.as_ref().filter(|_| !row.cell(PORTRAIT).contains("://"));
+        if directory.is_none() && filled(row, PORTRAIT).is_some() {
             self.unread_line.get_or_insert_with(|| row.line());
         }
         // A table from Windows separates folders with backslashes.
-        let portrait = filled(row, PORTRAIT).filter(|_| !is_link);
-        let portrait = portrait.map(|path| self.directory.join(path.replace('\\', "/")));
+        let portrait = filled(row, PORTRAIT).zip(directory);
+        let portrait = portrait.map(|(path, directory)| directory.join(path.replace('\\', "/")));
         if let Some(path) = &portrait {
             read_image(path).map_err(|cause| row.fault(PORTRAIT, cause))?;
         }
@@ -108,6 +110,12 @@ impl Profiles {
     /// Says which cells were skipped. They are no faults, because published lists of candidates have a column `foto`.
     pub fn warning(&self) -> Option<String> {
         self.unread_line.map(|line| {
+            if self.directory.is_none() {
+                return text!(
+                    "kolom foto tidak dibaca, mulai baris {line}; foto calon hanya dimuat oleh `rakit setup`",
+                    "the column foto is not read, first in line {line}; only `rakit setup` loads portraits"
+                );
+            }
             text!(
                 "tidak dibaca, mulai baris {line}: nama_singkat dan foto dalam daftar partai, serta foto yang berupa alamat web",
                 "not read, first in line {line}: nama_singkat and foto in a party list, and a foto that is a web address"

@@ -172,6 +172,13 @@ impl Operations for Gateway {
         }
     }
 
+    fn readiness_of_peers(&self) -> BoxFuture<'_, Vec<dto::readiness::Readiness>> {
+        Box::pin(async {
+            let reports = self.cluster.reports_of_peers().await;
+            reports.iter().filter_map(|report| serde_json::from_slice(report).ok()).collect()
+        })
+    }
+
     fn serves_officers(&self) -> bool {
         !self.cluster.settings().edge
     }

@@ -103,6 +103,7 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         }
         Row::Sites(row) => seal(Format::RowV1, &v1::SitesV1::of(row)),
         Row::Followers(row) => seal(Format::RowV1, &v1::FollowersV1::of(row)),
+        Row::Contact(row) => seal(Format::RowV1, &v1::ContactV1::of(row)),
         Row::Organiser(row) => seal(Format::RowV1, &v1::OrganiserV1::of(&**row)),
         Row::Profiles(row) => seal(Format::RowV1, &row.iter().map(v1::ProfileV1::of).collect::<Vec<_>>()),
         Row::PastRegion(row) => seal(Format::RowV1, &Option::<v1::PastRegionV1>::of(row)),
@@ -173,6 +174,7 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
         RowKey::Import(..) => Row::Import(row_v1::<u64, _>(bytes)?),
         RowKey::Sites => Row::Sites(row_v1::<v1::SitesV1, _>(bytes)?),
         RowKey::Followers => Row::Followers(row_v1::<v1::FollowersV1, _>(bytes)?),
+        RowKey::Contact(..) => Row::Contact(row_v1::<v1::ContactV1, _>(bytes)?),
         RowKey::Organiser => Row::Organiser(row_v1::<v1::OrganiserV1, Organiser>(bytes)?.into()),
         RowKey::Profiles(_) => Row::Profiles(row_v1::<Vec<v1::ProfileV1>, Vec<Profile>>(bytes)?.into()),
         RowKey::PastRegion(..) => Row::PastRegion(row_v1::<Option<v1::PastRegionV1>, _>(bytes)?),

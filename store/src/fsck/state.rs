@@ -59,7 +59,9 @@ impl FindingsByKind {
             | RowKey::Complaint(..)
             | RowKey::Complaints(..) => self.history.count(),
             RowKey::Request(..) | RowKey::RequestQueue(_) => self.requests.count(),
-            RowKey::Account(_) | RowKey::Username(_) | RowKey::Session(_) => self.accounts.count(),
+            RowKey::Account(_) | RowKey::Username(_) | RowKey::Contact(..) | RowKey::Session(_) => {
+                self.accounts.count();
+            }
             RowKey::Ledger
             | RowKey::Station(_)
             | RowKey::Contest(_)

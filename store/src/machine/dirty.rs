@@ -64,6 +64,7 @@ impl DirtyRegions {
             RowKey::Ledger
             | RowKey::Account(_)
             | RowKey::Username(_)
+            | RowKey::Contact(..)
             | RowKey::Session(_)
             | RowKey::Tally(..)
             | RowKey::SetAside(..)

@@ -52,6 +52,7 @@ pub(crate) fn bucket_of(key: &RowKey) -> usize {
         | RowKey::Contest(_)
         | RowKey::Account(_)
         | RowKey::Username(_)
+        | RowKey::Contact(..)
         | RowKey::Session(_)
         | RowKey::Epoch(_)
         | RowKey::Resent(_)

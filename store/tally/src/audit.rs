@@ -34,7 +34,8 @@ impl Actor {
             Principal::Session { account, .. }
             | Principal::Sms { account, .. }
             | Principal::Import { account, .. }
-            | Principal::Resend { account, .. } => Self::Account(account),
+            | Principal::Resend { account, .. }
+            | Principal::Shown { account, .. } => Self::Account(account),
             Principal::Public => Self::Public,
         }
     }
@@ -103,6 +104,17 @@ pub struct Observation {
     pub username: String,
     pub address: Address,
     pub count: u32,
+}
+
+/// The feature level from which the audit log names a refused request.
+pub const REQUESTS_LEVEL: u32 = 11;
+pub const REQUEST_BYTES_MAX: usize = 160;
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct ObservedRequest {
+    pub observation: Observation,
+    /// The method and path of the group's first request; empty if the kind of rejection says enough.
+    pub request: String,
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -232,6 +244,11 @@ pub enum AuditEvent {
         attachment: AttachmentId,
         reason: String,
     },
+    /// The name or phone number of an account's holder changed.
+    ContactChanged {
+        username: String,
+    },
+    RequestObserved(ObservedRequest),
 }
 
 /// A record of the audit log, keyed by its position in the Raft log.

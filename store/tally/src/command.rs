@@ -9,8 +9,9 @@ use alloc::vec::Vec;
 
 use crate::account::{Role, Scope, SecondFactor};
 use crate::amendment::Amendment;
-use crate::audit::Observation;
+use crate::audit::{Observation, ObservedRequest};
 use crate::complaint::{ComplaintVerdict, NewComplaint};
+use crate::contact::ContactChange;
 use crate::contest::Contest;
 use crate::earlier::EarlierResult;
 use crate::form::Form;
@@ -26,7 +27,7 @@ use crate::sites::SitesChange;
 use crate::station::{StationKind, Submission};
 use crate::storage::Storage;
 
-pub use crate::principal::Principal;
+pub use crate::principal::{Principal, SHOWN_LEVEL};
 
 /// Fields shared by all items of a proposal. Only the leader sets `proposed_at` and `node`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -137,6 +138,12 @@ pub enum Command {
     /// Defines a contest. An identical definition changes nothing; a different one with the same id is refused.
     DefineContest(Contest),
     DefineAccounts(Vec<AccountDefinition>),
+    /// Defines accounts, and changes the contact of each. Requires feature level 11.
+    DefineAccountsWithContacts {
+        accounts: Vec<AccountDefinition>,
+        /// In the order of `accounts`.
+        contacts: Vec<ContactChange>,
+    },
     /// Opens a session. The API layer has already checked the credential.
     OpenSession {
         session: SessionId,
@@ -193,6 +200,8 @@ pub enum Command {
     },
     /// Records requests that a node rejected.
     Observe(Vec<Observation>),
+    /// The same, with what they asked for. Requires feature level 11.
+    ObserveRequests(Vec<ObservedRequest>),
     /// Records in the state and in the audit log which release a node started with. Requires feature level 2.
     NoteStart {
         node: NodeId,
@@ -226,6 +235,20 @@ pub enum Command {
         station: StationCode,
         step: FormStep,
     },
+}
+
+impl Command {
+    /// The command of the lowest feature level that defines these accounts.
+    pub fn define_accounts(
+        definitions: impl IntoIterator<Item = (AccountDefinition, ContactChange)>,
+    ) -> Self {
+        let (accounts, contacts): (Vec<_>, Vec<_>) = definitions.into_iter().unzip();
+        if contacts.iter().all(|contact| *contact == ContactChange::KEEP) {
+            Self::DefineAccounts(accounts)
+        } else {
+            Self::DefineAccountsWithContacts { accounts, contacts }
+        }
+    }
 }
 
 /// An action on a form, such as reporting, correcting or certifying it.

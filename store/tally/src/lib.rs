@@ -23,6 +23,7 @@ pub mod bucket_url;
 pub mod calendar;
 pub mod command;
 pub mod complaint;
+pub mod contact;
 pub mod contest;
 pub mod contest_changes;
 pub mod decide;

@@ -2,6 +2,9 @@
 
 use crate::ids::{AccountId, ImportId, LogTime, SessionId};
 
+/// From this feature level on, a step can depend on the state that its page showed.
+pub const SHOWN_LEVEL: u32 = 11;
+
 /// The sender of a command. Its rights are checked when the entry is applied, against the stored accounts and sessions.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Principal {
@@ -35,6 +38,14 @@ pub enum Principal {
         account: AccountId,
         session: SessionId,
     },
+    /// A session whose page showed the form as of this log index. It has the session's rights, and its step is refused if
+    /// the form has changed since. The revision does not show every change: a hold keeps it, and the first real form has
+    /// that of the first practice form.
+    Shown {
+        account: AccountId,
+        session: SessionId,
+        index: u64,
+    },
 }
 
 impl Principal {
@@ -45,13 +56,18 @@ impl Principal {
             Self::Session { account, .. }
             | Self::Sms { account, .. }
             | Self::Import { account, .. }
-            | Self::Resend { account, .. } => account,
+            | Self::Resend { account, .. }
+            | Self::Shown { account, .. } => account,
             Self::Public => AccountId::PUBLIC,
         }
     }
 
     pub const fn resends(self) -> bool {
         matches!(self, Self::Resend { .. })
+    }
+
+    pub const fn shown_index(self) -> Option<u64> {
+        if let Self::Shown { index, .. } = self { Some(index) } else { None }
     }
 
     pub const fn import(self) -> Option<ImportId> {

@@ -5,11 +5,12 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::account::{Account, Session};
+use crate::account::{Account, Scope, Session};
 use crate::aggregate::Aggregate;
 use crate::amendment::{AmendmentRecord, MasterData, Subject};
 use crate::audit::AuditRecord;
 use crate::complaint::{Complaint, Complaints};
+use crate::contact::Contact;
 use crate::contest::Contest;
 use crate::earlier::EarlierResult;
 use crate::epoch::{EpochRecord, ResentCounts};
@@ -108,6 +109,8 @@ pub enum RowKey {
     Followers,
     /// An attachment that was withdrawn. It has no `Attachment` row.
     Withdrawn(AttachmentId),
+    /// The holder of an account. The account's scope comes first, so that the contacts of a station are adjacent.
+    Contact(Scope, AccountId),
 }
 
 /// A map of rows. It iterates in insertion order, so results do not depend on the hasher. A sorted map is too slow: it
@@ -167,6 +170,7 @@ pub enum Row {
     Confirmation(Change),
     /// The first event that referenced the attachment. The end of a rehearsal may have removed that event.
     Withdrawn(Change),
+    Contact(Contact),
 }
 
 /// The release that a node runs, recorded when it first started with that release.

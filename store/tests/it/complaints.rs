@@ -139,6 +139,36 @@ fn releases_and_withdrawals_match_golden_bytes() {
     golden_values("takedown-v1", &proposals, &answers, &rows);
 }
 
+#[test]
+fn contacts_and_shown_pages_match_golden_bytes() {
+    use tally::account::{Role, Scope};
+    use tally::command::{AccountDefinition, NewCredential, Principal};
+    use tally::contact::{Contact, ContactChange};
+    use tally::ids::{AccountId, SessionId};
+
+    let (username, scope, account) = ("kpps".to_owned(), Scope::Station(station(0)), AccountId(2));
+    let event = AuditEvent::ContactChanged { username: username.clone() };
+    let definition = AccountDefinition {
+        username,
+        role: Role::Officer,
+        scope,
+        credential: NewCredential::Kept,
+        active: true,
+    };
+    let command =
+        Command::define_accounts([(definition, ContactChange { holder: Some("Siti".into()), phone: None })]);
+    let mut proposal = proposal(9, vec![Item { request: None, command }]);
+    proposal.header.principal = Principal::Shown { account, session: SessionId([3; 16]), index: 300 };
+    let rows = [
+        (
+            RowKey::Contact(scope, account),
+            Row::Contact(Contact { holder: "Siti".into(), phone: "081234567890".into() }),
+        ),
+        (RowKey::Audit(300, 0, 0), Row::Audit(AuditRecord { at: LogTime(5), actor: Actor::Operator, event })),
+    ];
+    golden_values("contacts-v1", &[proposal], &[], &rows);
+}
+
 /// Stations 0, 1 and 2 are in three different villages. Stations 0 and 1 each have an open complaint; station 2 has an
 /// answered one.
 fn check_open_complaints<E: Engine>(machine: &Machine<E>) {

@@ -80,6 +80,7 @@ fn check_rows<E: Engine>(machine: &Machine<E>, model: &Model) {
             | RowKey::Storage
             | RowKey::Sites
             | RowKey::Followers
+            | RowKey::Contact(..)
             | RowKey::Withdrawn(_)
             | RowKey::Organiser
             | RowKey::Profiles(_)

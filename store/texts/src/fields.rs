@@ -41,7 +41,11 @@ catalog! {
     // Accounts
     username_wrong(): "Harus 1 sampai 64 dari a-z, 0-9, titik, - dan _.", "Must be 1 to 64 of a-z, 0-9, dot, - and _.";
     role_unknown(): "Peran ini tidak dikenal.", "This role is unknown.";
-    account_change_empty(): "Sertakan role, scope, atau active.", "Give role, scope or active.";
+    account_change_empty(): "Sertakan role, scope, active, holder, atau phone.",
+        "Give role, scope, active, holder or phone.";
+    not_an_index(): "Harus nomor indeks log.", "Must be a log index.";
+    holder_too_common(): "Terlalu banyak nama yang cocok. Tambahkan satu kata.", "Too many names match. Add a word.";
+    phone_wrong(): "Harus satu nomor telepon, seperti 0812 3456 7890.", "Must be one phone number, such as 0812 3456 7890.";
     password_length_wrong(): "Kata sandi paling sedikit 12 huruf, paling banyak 1.024 bita.",
         "A password has at least 12 letters and at most 1,024 bytes.";
     too_many_passwords(most): "Paling banyak {most} kata sandi sekali kirim.", "At most {most} passwords in one call.";

@@ -2,6 +2,7 @@
 //!
 //! Invariant: each text has both languages in one place, in [`text!`](crate::text).
 
+use std::cell::Cell;
 use std::sync::OnceLock;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -53,7 +54,19 @@ macro_rules! text {
 /// (or the old code `in`) selects Indonesian.
 pub fn language() -> Language {
     static CHOSEN: OnceLock<Language> = OnceLock::new();
-    *CHOSEN.get_or_init(|| choose(|name| std::env::var(name).ok()))
+    OF_THREAD.get().unwrap_or_else(|| *CHOSEN.get_or_init(|| choose(|name| std::env::var(name).ok())))
+}
+
+thread_local! {
+    static OF_THREAD: Cell<Option<Language>> = const { Cell::new(None) };
+}
+
+/// Runs `work` with another [`language`] on this thread, for a reader who did not start the process.
+pub fn in_language<T>(language: Language, work: impl FnOnce() -> T) -> T {
+    let before = OF_THREAD.replace(Some(language));
+    let result = work();
+    OF_THREAD.set(before);
+    result
 }
 
 fn choose(variable: impl Fn(&str) -> Option<String>) -> Language {

@@ -36,7 +36,7 @@ mod operations;
 mod refusals;
 
 pub use fields::*;
-pub use language::{Bilingual, Language, language};
+pub use language::{Bilingual, Language, in_language, language};
 pub use operations::*;
 pub use refusals::*;
 

@@ -225,6 +225,16 @@ async fn back_office_works_for_every_role() {
 
 #[tokio::test]
 #[ignore = "needs a browser and clamd"]
+async fn clerk_runs_an_election_without_a_terminal() {
+    let scanner = Clamd::start().await.unwrap();
+    let cluster = Cluster::create(&std::env::temp_dir(), 3, vec![scanner.setting()], None).await;
+    let mut settings = settings(&cluster);
+    settings["admin"] = json!({"username": kit::node::ADMIN, "password": kit::node::PASSWORD});
+    browser::play(cluster, "clerk", &settings).await;
+}
+
+#[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn blind_review_is_compared_with_the_reported_form() {
     play("second-reading").await;
 }

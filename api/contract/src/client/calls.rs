@@ -39,7 +39,7 @@ fn encoded(text: &str) -> String {
 }
 
 /// Calls of the `officer` listener.
-impl<T: Transport> Client<T> {
+impl<T: Transport + ?Sized> Client<T> {
     /// Signs in and uses the token from now on.
     pub async fn sign_in(&self, username: &str, password: &str) -> Answer<SignedIn> {
         let (username, password) = (username.to_owned(), Some(password.to_owned()));
@@ -182,7 +182,7 @@ impl<T: Transport> Client<T> {
 }
 
 /// The read calls. Both the `public` and the `officer` listener serve them.
-impl<T: Transport> Client<T> {
+impl<T: Transport + ?Sized> Client<T> {
     /// Sends a GET request for `path`, which may include a query: `/api/v1/contests?consistency=linearizable`.
     pub async fn read<V: serde::de::DeserializeOwned>(&self, path: impl Into<String>) -> Answer<V> {
         self.call(&Call::new(Method::GET, path)).await
@@ -228,7 +228,7 @@ impl<T: Transport> Client<T> {
 }
 
 /// Calls of the `ops` listener.
-impl<T: Transport> Client<T> {
+impl<T: Transport + ?Sized> Client<T> {
     /// The cluster as operators see it.
     pub async fn cluster(&self) -> Answer<Cluster> {
         self.call(&Call::of(OpsCall::GetCluster, &[])).await

@@ -118,7 +118,7 @@ impl ClientError {
     }
 }
 
-pub struct Client<T: Transport> {
+pub struct Client<T: Transport + ?Sized> {
     transport: Arc<T>,
     settings: ClientSettings,
     /// The node that answered last.
@@ -187,7 +187,7 @@ impl Call {
     }
 }
 
-impl<T: Transport> Client<T> {
+impl<T: Transport + ?Sized> Client<T> {
     pub fn new(transport: Arc<T>, settings: ClientSettings) -> Self {
         let draining_until_ms = settings.endpoints.iter().map(|_| AtomicU64::new(0)).collect();
         let (preferred, token) = (AtomicUsize::new(0), RwLock::new(None));
@@ -198,6 +198,10 @@ impl<T: Transport> Client<T> {
     /// the endpoint that answered last.
     pub fn begin_at(&self, position: usize) {
         self.preferred.store(position, Ordering::Relaxed);
+    }
+
+    pub fn transport(&self) -> Arc<T> {
+        Arc::clone(&self.transport)
     }
 
     pub fn set_token(&self, token: Option<String>) {

@@ -32,6 +32,24 @@ pub fn of(cluster: &Cluster) -> Vec<Condition> {
     found
 }
 
+/// The conditions that the first node knows of, and those that only another one reports.
+pub fn of_nodes<'a>(mut nodes: impl Iterator<Item = &'a Cluster>) -> Vec<Condition> {
+    let mut found = nodes.next().map(of).unwrap_or_default();
+    for cluster in nodes {
+        // The first node's view of the leader and of other members counts.
+        let is_own = |one: &Condition| {
+            one.kind != list::Kind::NoLeader && one.node.is_none_or(|node| node == cluster.node)
+        };
+        for one in of(cluster).into_iter().filter(is_own) {
+            if !found.iter().any(|known| (known.kind, known.node) == (one.kind, one.node)) {
+                found.push(one);
+            }
+        }
+    }
+    found.sort_by_key(Condition::severity);
+    found
+}
+
 fn voters(cluster: &Cluster) -> impl Iterator<Item = &Member> {
     cluster.nodes.iter().filter(|member| member.role == NodeRole::Voter)
 }

@@ -13,7 +13,7 @@ mod sites;
 
 pub use address::{address_fault, card_warning, is_local_address};
 pub use detect::{
-    BACKUP_LAG_MS_MAX, LAG_ENTRIES_MAX, disks_refuse_forms, has_majority, lag, of, unreachable,
+    BACKUP_LAG_MS_MAX, LAG_ENTRIES_MAX, disks_refuse_forms, has_majority, lag, of, of_nodes, unreachable,
 };
 pub use list::*;
 pub use member_change::{MemberChange, SiteRisk};

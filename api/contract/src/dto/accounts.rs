@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tally::account::{self, Role, Scope};
+use tally::contact::ContactChange;
 use utoipa::ToSchema;
 
 use super::description::body;
@@ -34,6 +35,12 @@ pub struct AccountEntry {
     pub second_factor: bool,
     /// Account number. The account's SMS code starts with this number.
     pub number: u64,
+    /// The name of its holder. Omitted if it is unknown.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub holder: String,
+    /// The holder's phone number. Omitted if it is unknown, and for auditors.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub phone: String,
 }
 
 /// Response of `GET /accounts`.
@@ -48,7 +55,7 @@ pub struct Accounts {
 
 body! {
     /// Body of `POST /accounts`.
-    #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+    #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct NewAccountBody {
         /// The new account's name.
@@ -58,10 +65,16 @@ body! {
         pub role: String => role(),
         /// Where the account may act: a region code or a station code. `0` means everywhere.
         pub scope: String => scope(),
+        /// The name of the account's holder, at most 100 bytes. An empty text erases it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub holder: Option<String> => optional().holder(),
+        /// The holder's phone number. An empty text erases it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub phone: Option<String> => optional().phone(),
     }
 
-    fn build(body) -> Option<(String, Role, Scope)> {
-        Some((username?, role?, scope?))
+    fn build(body) -> Option<(String, Role, Scope, ContactChange)> {
+        Some((username?, role?, scope?, ContactChange { holder, phone }))
     }
 }
 
@@ -80,13 +93,19 @@ body! {
         /// Whether the account may sign in.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub active: Option<bool> => optional().flag(),
+        /// The name of the account's holder, at most 100 bytes. An empty text erases it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub holder: Option<String> => optional().holder(),
+        /// The holder's phone number. An empty text erases it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub phone: Option<String> => optional().phone(),
     }
 
     fn build(body) -> Option<AccountChange> {
-        if role.is_none() && scope.is_none() && !body.has("active") {
+        if role.is_none() && scope.is_none() && !["active", "holder", "phone"].into_iter().any(|key| body.has(key)) {
             body.refuse(texts::account_change_empty());
         }
-        Some(AccountChange { role, scope, active })
+        Some(AccountChange { role, scope, active, contact: ContactChange { holder, phone } })
     }
 }
 
@@ -95,7 +114,8 @@ body! {
 pub struct CodeIssued {
     /// The account that the code was issued for.
     pub account: AccountEntry,
-    /// The code. It is shown only once: a replayed response omits it. To get a new code, reset the account.
+    /// The code. It is shown only once: a replayed response omits it, unless the call has `same_code`.
+    /// To get a new code, reset the account.
     #[schema(required)]
     pub code: Option<String>,
 }
@@ -174,6 +194,7 @@ body! {
 }
 
 impl AccountEntry {
+    /// The entry without its holder.
     pub fn of(account: &account::Account) -> Self {
         let [none, unused, used] = sets::CODE_STATES;
         let code = match &account.code {
@@ -190,6 +211,8 @@ impl AccountEntry {
             code: code.to_owned(),
             second_factor: account.second_factor.is_some(),
             number: account.id.0,
+            holder: String::new(),
+            phone: String::new(),
         }
     }
 }
@@ -209,11 +232,12 @@ impl SessionEntry {
 }
 
 /// The requested changes to an account.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AccountChange {
     pub role: Option<Role>,
     pub scope: Option<Scope>,
     pub active: Option<bool>,
+    pub contact: ContactChange,
 }
 
 pub fn password_allowed(password: &str) -> bool {

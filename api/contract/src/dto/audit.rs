@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 /// Response of `GET /audit`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct AuditPage {
-    /// Records, oldest first.
+    /// Records, oldest first. With a filter, more pages may follow even if this one is short or empty.
     pub records: Vec<AuditLine>,
     /// Next-page cursor; null at the end.
     #[schema(required)]
@@ -26,7 +26,7 @@ pub struct AuditLine {
     pub at: String,
     /// `system`, `operator`, `public`, or the name of an account.
     pub actor: String,
-    /// What happened, such as `signed_in`.
+    /// What happened, such as `signed_in`. A step in a form's history is `form_` and its kind, such as `form_hold`.
     pub event: String,
     /// The target of the event, if any.
     #[schema(required)]

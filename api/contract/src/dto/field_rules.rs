@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use tally::account::{Role, Scope, username_allowed};
+use tally::contact::HOLDER_BYTES_MAX;
 use tally::ids::AttachmentId;
 use tally::region::{RegionCode, StationCode};
 use texts::Message;
@@ -52,6 +53,19 @@ impl BodyField<'_> {
 
     pub(super) fn scope(&self) -> Option<Scope> {
         self.parsed(Scope::parse, texts::not_a_scope())
+    }
+
+    /// The name of an account's holder. It may be empty.
+    pub(super) fn holder(&self) -> Option<String> {
+        let name = self.parsed(table::cell::name, texts::name_broken())?;
+        self.or_refuse(
+            Some(name).filter(|name| name.len() <= HOLDER_BYTES_MAX),
+            texts::not_one_line(HOLDER_BYTES_MAX),
+        )
+    }
+
+    pub(super) fn phone(&self) -> Option<String> {
+        self.parsed(crate::phone::parse, texts::phone_wrong())
     }
 
     pub(super) fn attachments(&self) -> Vec<AttachmentId> {

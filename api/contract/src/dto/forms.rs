@@ -52,4 +52,18 @@ pub struct FormEntry {
     /// Whether the caller wrote this revision, and so may not approve it. Omitted if false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub own: bool,
+    /// Whom to call about a missing form. Only the station's admins and certifiers get it. Omitted if empty.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub officers: Vec<OfficerContact>,
+}
+
+/// An officer whose name or phone number is known.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct OfficerContact {
+    /// The account's name.
+    pub username: String,
+    /// The name of its holder; empty if it is unknown.
+    pub holder: String,
+    /// The holder's phone number; empty if it is unknown.
+    pub phone: String,
 }

@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 use tally::account::{Role, Scope};
 use tally::command::{NAME_BYTES_MAX, RegionDefinition, StationDefinition};
+use tally::contact::ContactChange;
 use tally::region::RegionCode;
 use tally::station::StationKind;
 use tally::units;
@@ -103,7 +104,7 @@ body! {
 
 body! {
     /// An account to define.
-    #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+    #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     // Renamed in OpenAPI, so that the schema name does not clash with the entry type of `GET /accounts`.
     #[schema(as = AccountDefinition)]
@@ -132,11 +133,18 @@ body! {
         /// Whether the account may sign in. If omitted, an existing account keeps its setting and a new one is enabled.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub active: Option<bool> => optional().flag(),
+        /// The name of the account's holder, at most 100 bytes. An empty text erases it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub holder: Option<String> => optional().holder(),
+        /// The holder's phone number. An empty text erases it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub phone: Option<String> => optional().phone(),
     }
 
     fn build(entry) -> Option<AccountRequest> {
         let secret = secret(entry)?;
-        Some(AccountRequest { username: username?, secret, role: role?, scope: scope?, active, reset })
+        let contact = ContactChange { holder, phone };
+        Some(AccountRequest { username: username?, secret, role: role?, scope: scope?, active, reset, contact })
     }
 }
 
@@ -174,6 +182,7 @@ pub struct AccountRequest {
     pub active: Option<bool>,
     /// Whether the code replaces an existing account's credential.
     pub reset: bool,
+    pub contact: ContactChange,
 }
 
 /// The credential in an account definition.

@@ -30,6 +30,13 @@ pub struct Readiness {
     pub coverage: Option<Coverage>,
 }
 
+/// Response of `GET /readiness/nodes`.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct NodesReadiness {
+    /// The node that answers, then each other member that has answered it. Only the first has `coverage`.
+    pub nodes: Vec<Readiness>,
+}
+
 /// How far active accounts cover the stations that have a contest.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Coverage {
@@ -45,7 +52,7 @@ pub struct Coverage {
     pub not_signed_in: Shortfall,
     /// Accounts of other roles that have not chosen a password, and still can.
     pub without_password: Shortfall,
-    /// Accounts of any role without a session, a password or an unused code.
+    /// Accounts of any role without a session, a password or an unused code that is still valid.
     pub locked_out: Shortfall,
 }
 

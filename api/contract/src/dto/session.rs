@@ -58,6 +58,9 @@ pub struct Account {
     pub role: String,
     /// Its scope.
     pub scope: String,
+    /// Whether it has a second factor. Omitted if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub second_factor: bool,
 }
 
 /// Response of `GET /me/stations`.
@@ -154,6 +157,7 @@ impl From<&account::Account> for Account {
             username: account.username.clone(),
             role: account.role.name().to_owned(),
             scope: account.scope.to_string(),
+            second_factor: account.second_factor.is_some(),
         }
     }
 }

@@ -23,6 +23,9 @@ pub(crate) use route::register;
 pub use route::{Access, Body, Content, Listener, Listeners, Register, Reply, Route, Verb};
 pub use topic::{Topic, topics};
 
+/// The header that ties a step to the state of the form that a page showed.
+pub const SHOWN_INDEX_HEADER: &str = "rakit-shown-index";
+
 /// An operation of the API. The variant names the least privileged listener that serves the operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Operation {

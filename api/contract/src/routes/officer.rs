@@ -23,7 +23,7 @@ use crate::dto::joining::{JoinAnswer, JoinBody};
 use crate::dto::master::{AccountsBody, Defined, RegionsBody};
 use crate::dto::organiser::{OrganiserBody, ProfilesBody};
 use crate::dto::outcome::{Accepted, Moved};
-use crate::dto::readiness::Readiness;
+use crate::dto::readiness::{NodesReadiness, Readiness};
 use crate::dto::requests::RequestFound;
 use crate::dto::seats::SeatsBody;
 use crate::dto::session::{Account, OwnStations, SignInBody, SignedIn};
@@ -76,7 +76,7 @@ routes! {
             => [page::<Forms>()],
             "Forms by state and flag | Formulir menurut keadaan dan tanda",
             "Without region: the account's scope. Follow next until it is null.";
-        PutTally: Put "/api/v1/tallies/{contest}/{station}", TOKEN, [KEY, PRECONDITION, RESEND],
+        PutTally: Put "/api/v1/tallies/{contest}/{station}", TOKEN, [KEY, PRECONDITION, SHOWN, RESEND],
             body::<TallyBody>(examples::FORM) => [json::<Accepted>(200), json::<Accepted>(201)],
             "Report or correct a form | Laporkan atau koreksi formulir",
             "A first report sends If-None-Match, a correction If-Match. A receipt means that a majority of nodes has \
@@ -88,19 +88,19 @@ routes! {
         AddAttachments: Post "/api/v1/tallies/{contest}/{station}/photos", TOKEN, [KEY, REVISION, RESEND],
             body::<PhotosBody>(examples::ATTACHMENTS) => [json::<Moved>(200)],
             "Add photos | Susulkan foto", "Adds uploaded attachments. The form's numbers stay.";
-        HoldTally: Post "/api/v1/tallies/{contest}/{station}/holds", TOKEN, [KEY, REVISION], STEP
+        HoldTally: Post "/api/v1/tallies/{contest}/{station}/holds", TOKEN, [KEY, REVISION, SHOWN], STEP
             => [json::<Moved>(200)],
             "Hold a form | Tahan", "Takes the form out of the sums. For certifiers.";
-        ReleaseTally: Post "/api/v1/tallies/{contest}/{station}/releases", TOKEN, [KEY, REVISION, OF_IMPORT], STEP
+        ReleaseTally: Post "/api/v1/tallies/{contest}/{station}/releases", TOKEN, [KEY, REVISION, SHOWN, OF_IMPORT], STEP
             => [json::<Moved>(200)],
             "Release a form | Lepas", "Returns a held form to the sums. For certifiers.";
-        CertifyTally: Post "/api/v1/tallies/{contest}/{station}/certifications", TOKEN, [KEY, REVISION], STEP
+        CertifyTally: Post "/api/v1/tallies/{contest}/{station}/certifications", TOKEN, [KEY, REVISION, SHOWN], STEP
             => [json::<Moved>(200)],
             "Certify a form | Sahkan", "Without level: at the level of the account's scope. For certifiers.";
-        ApproveCorrection: Post "/api/v1/tallies/{contest}/{station}/approvals", TOKEN, [KEY, REVISION], STEP
+        ApproveCorrection: Post "/api/v1/tallies/{contest}/{station}/approvals", TOKEN, [KEY, REVISION, SHOWN], STEP
             => [json::<Moved>(200)],
             "Approve a correction | Setujui koreksi", "Approves a large correction. For certifiers.";
-        ReviewTally: Post "/api/v1/tallies/{contest}/{station}/reviews", TOKEN, [KEY, REVISION],
+        ReviewTally: Post "/api/v1/tallies/{contest}/{station}/reviews", TOKEN, [KEY, REVISION, SHOWN],
             body::<ReviewBody>(examples::FORM) => [json::<Reviewed>(200)],
             "Second reading | Pembacaan kedua",
             "Send the numbers as read from the photo. The node compares them with the form.";
@@ -158,7 +158,7 @@ routes! {
 
         ListAccounts: Get "/api/v1/accounts", TOKEN, [FRESHNESS, ACCOUNT_FILTER, PAGING] => [page::<Accounts>()],
             "Accounts in scope | Akun dalam lingkup", "Sorted by name. For admins and auditors.";
-        CreateAccount: Post "/api/v1/accounts", TOKEN, [KEY],
+        CreateAccount: Post "/api/v1/accounts", TOKEN, [KEY, SAME_CODE],
             body::<NewAccountBody>(r#"{"username": "petugas-gambir", "role": "officer", "scope": "3171011001"}"#)
             => [json::<CodeIssued>(201)],
             "Create an account with an activation code | Buat akun dengan kode aktivasi",
@@ -167,13 +167,13 @@ routes! {
             "Active sessions | Pengguna aktif", "Valid sessions in the scope. For admins and auditors.";
         UpdateAccount: Patch "/api/v1/accounts/{name}", TOKEN, [KEY], body::<AccountPatch>(r#"{"active": false}"#)
             => [json::<AccountEntry>(200)],
-            "Change an account | Ubah akun", "Changes role, scope or whether it is active. For admins.";
-        ResetAccount: Post "/api/v1/accounts/{name}/reset", TOKEN, [KEY] => [json::<CodeIssued>(200)],
+            "Change an account | Ubah akun", "Changes role, scope, holder or whether it is active. For admins.";
+        ResetAccount: Post "/api/v1/accounts/{name}/reset", TOKEN, [KEY, SAME_CODE] => [json::<CodeIssued>(200)],
             "Reset an account | Atur ulang: kode aktivasi baru",
             "Replaces the password with a new activation code, and ends all sessions. For admins.";
         EndSessions: Delete "/api/v1/accounts/{name}/sessions", TOKEN, [KEY] => [status(204)],
             "End an account's sessions | Akhiri semua sesi akun", "Applies on every node. For admins.";
-        ListAuditLog: Get "/api/v1/audit", TOKEN, [FRESHNESS, PAGING] => [page::<AuditPage>()],
+        ListAuditLog: Get "/api/v1/audit", TOKEN, [FRESHNESS, AUDIT_FILTER, PAGING] => [page::<AuditPage>()],
             "Audit log | Log audit", "For auditors and super admins with national scope.";
 
         DefineRegions: Post "/api/v1/master/regions", TOKEN_OR_ADMIN, [KEY], body::<RegionsBody>(examples::REGIONS)
@@ -214,6 +214,9 @@ routes! {
         GetElectionReadiness: Get "/api/v1/readiness", TOKEN_OR_VIEWER, [] => [json::<Readiness>(200)],
             "Facts for the readiness check | Data untuk pemeriksaan kesiapan",
             "What `rakit ready` judges. The node runs a trial scan. For a national super admin.";
+        ListNodesReadiness: Get "/api/v1/readiness/nodes", TOKEN, [] => [json::<NodesReadiness>(200)],
+            "Facts of all nodes for the readiness check | Data semua simpul untuk pemeriksaan kesiapan",
+            "The node asks its peers, and waits up to four seconds. For a national super admin.";
         ReloadPages: Post "/api/v1/pages/reload", TOKEN, [] => [json::<PagesReloaded>(202)],
             "Rebuild this node's pages | Bangun ulang halaman simpul ini", "Runs in the background. For admins.";
         GetRescan: Get "/api/v1/attachments/rescan", TOKEN_OR_VIEWER, [] => [json::<Rescanned>(200)],

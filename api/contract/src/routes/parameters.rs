@@ -153,6 +153,15 @@ groups! {
         IF_MATCH,
         header("If-None-Match", Values::OneOf(|| vec!["*"]), "*", "For a first report.").usual(),
     ];
+    SHOWN: [header("Rakit-Shown-Index", Values::Number, "4294967295",
+        "The log index at which the form was read. If the form has a later event, the step gets 412.")];
+    SAME_CODE: [query("same_code", Values::Flag, "true", "A retry in the same session gets the code again.")];
+    AUDIT_FILTER: [
+        query("forms", Values::Flag, "true", "Include the steps in the forms' histories."),
+        query("account", Values::Text, "petugas-gambir", "Only what this account did, or what was done to it."),
+        query("event", Values::Text, "signed_in", "Only this event."),
+        query("until", Values::Number, "1000", "The last log index."),
+    ];
     REPLAYS: [header("Rakit-Check-Replays", Values::Text, "true", "Mark replays that are superseded.")];
     OF_IMPORT: [header("Rakit-Import", IMPORT_ID, "5f0c2a9e41d7b368", "Import id, for a later undo.")];
     RESEND: [header("Rakit-Resend", Values::Text, "true", "Marks a resend after a restore.")];
@@ -168,6 +177,7 @@ groups! {
     ACCOUNT_FILTER: [
         query("q", SEARCH_TEXT, "petugas", "Prefix of the account name."),
         query("role", Values::OneOf(|| Role::ALL.map(Role::name).into()), "officer", "Only this role."),
+        query("holder", SEARCH_TEXT, "siti", "Words in the name of the account's holder."),
         query("within", Values::Text, "31", "Only accounts whose scope lies in this region or station."),
     ];
     SMS_ORIGIN: [

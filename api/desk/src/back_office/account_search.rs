@@ -1,4 +1,4 @@
-//! Finds accounts by the start of their name, or by the code or name of their place.
+//! Finds accounts by the start of their name, by their holder, or by the code or name of their place.
 
 use api_contract::dto::accounts::Accounts;
 use tally::account::Scope;
@@ -16,8 +16,9 @@ const NAME_CHARS_MIN: usize = 3;
 /// The parameters of `/api/v1/accounts` for the user's filter.
 pub(super) struct Filter {
     parameters: String,
-    /// The codes and names of the places that the text names. The list is of the first.
+    /// The codes and names of the places that the text names. The list is of the first, unless it is of holders.
     places: Vec<(String, String)>,
+    is_of_holders: bool,
 }
 
 impl Filter {
@@ -33,15 +34,37 @@ impl Filter {
             !is_name && Scope::parse(&text).is_none() && text.chars().count() >= NAME_CHARS_MIN;
         let mut places = if is_place_name { places::search(visitor, &text).await? } else { Vec::new() };
         places.retain(|(code, _)| visitor.covers(code));
+        let by_holder = parameter("holder", &text);
+        if is_place_name {
+            let held =
+                match visitor.client.read::<Accounts>(format!("/api/v1/accounts?limit=1{by_holder}")).await {
+                    Ok(held) => held.value.accounts,
+                    // Too many holders may have a place's name.
+                    Err(_) if !places.is_empty() => Vec::new(),
+                    Err(error) => return Err(error.into()),
+                };
+            if !held.is_empty() {
+                return Ok(Self { parameters: by_holder + &role, places, is_of_holders: true });
+            }
+        }
         let code = Scope::parse(&text).filter(|_| !is_name).map(|scope| scope.to_string());
         let code = code.or_else(|| Some(places.first()?.0.clone()));
-        Ok(Self { parameters: code.map_or(by_name, |code| parameter("within", &code)) + &role, places })
+        Ok(Self {
+            parameters: code.map_or(by_name, |code| parameter("within", &code)) + &role,
+            places,
+            is_of_holders: false,
+        })
     }
 
     /// Names the place that was chosen, and links to the others of that name.
     pub(super) fn choices(&self) -> Vec<Block> {
         let Some(((_, chosen), others)) = self.places.split_first() else { return Vec::new() };
-        let links = others.iter().map(|(code, name)| Link::new(format!("/meja/akun?nama={code}"), name));
+        let link = |(code, name): &(String, String)| Link::new(format!("/meja/akun?nama={code}"), name);
+        if self.is_of_holders {
+            let text = Block::text("Akun menurut nama pemegangnya. Tempat dengan nama yang mirip:");
+            return vec![text, Block::Links(self.places.iter().map(link).collect())];
+        }
+        let links = others.iter().map(link);
         let more = if others.is_empty() { "" } else { " Tempat lain yang cocok:" };
         vec![Block::Text(format!("Akun di {chosen}.{more}")), Block::Links(links.collect())]
     }

@@ -74,7 +74,10 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     let mut roles = vec![("", "Semua peran")];
     roles.extend(all_roles(&visitor));
     let fields = vec![
-        visitor.query_field("nama", "Cari").optional().with_hint("awal nama akun, kode TPS, atau nama desa"),
+        visitor
+            .query_field("nama", "Cari")
+            .optional()
+            .with_hint("nama akun, nama pemegang, kode TPS, atau nama desa"),
         Field::choice("peran", "Peran", &roles, visitor.query_value("peran")),
     ];
     let mut blocks = vec![Block::Form(Form::query("/meja/akun", fields))];
@@ -89,12 +92,20 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
             Field::choice("peran", "Peran", &manageable_roles(&visitor), "officer"),
             Field::new("lingkup", "Lingkup", Kind::Text).with_hint(SCOPE_HINT),
         ];
-        let text = "Akun baru mendapat kartu siap cetak dengan kode aktivasi sekali pakai. Untuk banyak akun \
-                    sekaligus: perintah rakit import accounts.";
+        let fields = fields.into_iter().chain(contact_fields("", "")).collect();
+        let text = "Akun baru mendapat kartu siap cetak dengan kode aktivasi sekali pakai. Super admin membuat banyak \
+                    akun sekaligus di halaman Data.";
         let form = Form { inline: true, ..Form::post("/meja/akun", "Buat akun", fields) };
         sections.push(Section::new("Buat akun", vec![Block::text(text), Block::Form(form)]));
     }
     Ok(Frame::signed_in("Akun", &visitor).read_at(answer.node, answer.index).page(sections))
+}
+
+fn contact_fields(holder: &str, phone: &str) -> [Field; 2] {
+    let field = |name, label, value: &str| {
+        Field::new(name, label, Kind::Text).optional().with_value(value).with_hint("tidak tampil untuk umum")
+    };
+    [field("pemegang", "Nama pemegang", holder), field("telepon", "Telepon", phone)]
 }
 
 fn table(visitor: &Visitor, accounts: &[AccountEntry]) -> Table {
@@ -108,6 +119,8 @@ fn table(visitor: &Visitor, accounts: &[AccountEntry]) -> Table {
             code_words(&account.code).into(),
             yes(account.password),
             yes(account.second_factor),
+            account.holder.as_str().into(),
+            account.phone.as_str().into(),
         ],
         address: Some(urls::account(&account.username)),
         pick: None,
@@ -122,6 +135,8 @@ fn table(visitor: &Visitor, accounts: &[AccountEntry]) -> Table {
             "Kode aktivasi",
             "Kata sandi",
             "Kode autentikator",
+            "Nama",
+            "Telepon",
         ]),
         rows: rows.collect(),
         empty: "Tidak ada akun seperti itu di bagian ini.".to_owned(),
@@ -138,15 +153,20 @@ fn code_words(code: &str) -> &'static str {
 
 /// `POST /meja/akun`.
 pub(super) async fn create(posted: FormPost) -> Result<Response, Failure> {
-    if let Some(page) = choose_scope(&posted, &["akun", "peran"]).await? {
+    if let Some(page) = choose_scope(&posted, &["akun", "peran", "pemegang", "telepon"]).await? {
         return Ok(page);
     }
+    let filled = |name: &str| Some(posted.text(name).to_owned()).filter(|text| !text.is_empty());
     let body = NewAccountBody {
         username: posted.text("akun").to_owned(),
         role: posted.text("peran").to_owned(),
         scope: posted.text("lingkup").to_owned(),
+        holder: filled("pemegang"),
+        phone: filled("telepon"),
     };
-    let call = Call::new(Method::POST, "/api/v1/accounts").with_json(&body)?.with_key(posted.key()?)?;
+    let call = Call::new(Method::POST, "/api/v1/accounts?same_code=true")
+        .with_json(&body)?
+        .with_key(posted.key()?)?;
     card::issue(&posted.visitor, &call).await
 }
 
@@ -209,7 +229,10 @@ fn changes(account: &AccountEntry, roles: &[(&str, &str)]) -> Vec<Section> {
         Field::hidden("peran-tampil", &account.role),
         Field::hidden("lingkup-tampil", &account.scope),
         Field::hidden("aktif-tampil", active),
+        Field::hidden("pemegang-tampil", &account.holder),
+        Field::hidden("telepon-tampil", &account.phone),
     ];
+    let fields = fields.into_iter().chain(contact_fields(&account.holder, &account.phone)).collect();
     let reset = if account.active {
         let text =
             "Kata sandi, kode lama, dan semua sesi tidak berlaku lagi. Pemilik masuk dengan kode baru.";
@@ -237,21 +260,25 @@ pub(super) async fn change(Path(name): Path<String>, posted: FormPost) -> Result
     let message = match posted.text("langkah") {
         "ubah" => {
             let kept = ["langkah", "peran", "aktif", "peran-tampil", "lingkup-tampil", "aktif-tampil"];
-            if let Some(page) = choose_scope(&posted, &kept).await? {
+            let contact = ["pemegang", "telepon", "pemegang-tampil", "telepon-tampil"];
+            if let Some(page) = choose_scope(&posted, &[&kept[..], &contact].concat()).await? {
                 return Ok(page);
             }
             // Send only the fields that the user changed: another admin may have disabled the account since the page
             // loaded.
             let changed = |name: &str, previous: &str| {
                 let text = posted.text(name);
-                (!text.is_empty() && text != posted.text(previous)).then(|| text.to_owned())
+                (text != posted.text(previous)).then(|| text.to_owned())
             };
+            let filled = |name, previous| changed(name, previous).filter(|text| !text.is_empty());
             let body = AccountPatch {
-                role: changed("peran", "peran-tampil"),
-                scope: changed("lingkup", "lingkup-tampil"),
-                active: changed("aktif", "aktif-tampil").map(|active| active == "true"),
+                role: filled("peran", "peran-tampil"),
+                scope: filled("lingkup", "lingkup-tampil"),
+                active: filled("aktif", "aktif-tampil").map(|active| active == "true"),
+                holder: changed("pemegang", "pemegang-tampil"),
+                phone: changed("telepon", "telepon-tampil"),
             };
-            if (&body.role, &body.scope, body.active) != (&None, &None, None) {
+            if body != AccountPatch::default() {
                 let call = Call::new(Method::PATCH, api).with_json(&body)?.with_key(key)?;
                 client.call::<AccountEntry>(&call).await?;
             }
@@ -261,7 +288,7 @@ pub(super) async fn change(Path(name): Path<String>, posted: FormPost) -> Result
             if !named(&posted.visitor, &name).await?.active {
                 return Err(Failure::bad_request(INACTIVE));
             }
-            let call = Call::new(Method::POST, format!("{api}/reset")).with_key(key)?;
+            let call = Call::new(Method::POST, format!("{api}/reset?same_code=true")).with_key(key)?;
             return card::issue(&posted.visitor, &call).await;
         }
         "akhiri" => {

@@ -1,4 +1,4 @@
-//! Back office pages that show the audit log, and that look up one write by its log index or idempotency key.
+//! Back office pages that show the audit log with the steps on forms, and that look up one write by its log index or idempotency key.
 //!
 //! A page shows the newest lines first. An export begins with the same lines, and goes further back. A truncated page or export carries a
 //! note that says so.
@@ -11,6 +11,7 @@ use api_reads::ports::AuditPosition;
 use api_site::export::Value;
 use api_site::web::{event_words, when};
 use axum::response::Response;
+use tally::station::EventKind;
 
 use super::blocks::{Block, Field, Form, Row, Section, Table, columns};
 use super::failure::Failure;
@@ -21,40 +22,37 @@ use super::{audit_labels, exports};
 
 /// Number of audit lines shown per page.
 const SHOWN: usize = 100;
-/// Maximum number of log index ranges (windows) that are read to fill one page.
-const WINDOWS_MAX: usize = 16;
 /// Maximum number of audit lines that are read from one range of log indexes.
 const LINES_MAX: usize = 10_000;
 /// Audit lines per API call.
 const PAGE: usize = 1_000;
+/// Maximum number of API calls for one page or file. With a filter, they scan a million lines.
+const CALLS_MAX: usize = 400;
 
 /// Returns the audit lines in the index range `(after, upto]` that match the user's filter, and whether the result was
-/// truncated.
-async fn lines(visitor: &Visitor, after: u64, upto: u64) -> Result<(Vec<AuditLine>, bool), Failure> {
-    let (account, event) = (visitor.query_value("akun"), visitor.query_value("kejadian"));
-    let fits = |line: &AuditLine| {
-        let about = line.actor == account || line.subject.as_deref() == Some(account);
-        (account.is_empty() || about) && (event.is_empty() || line.event == event)
-    };
+/// truncated. Each API call uses up one of `calls`.
+async fn lines(
+    visitor: &Visitor,
+    after: u64,
+    upto: u64,
+    calls: &mut usize,
+) -> Result<(Vec<AuditLine>, bool), Failure> {
+    let account = parameter("account", &visitor.query_value("akun").trim().to_lowercase());
+    let filter = account + &parameter("event", visitor.query_value("kejadian"));
     let mut next = Some(AuditPosition { index: after, item: u16::MAX, number: u32::MAX }.to_string());
-    let (mut records, mut read) = (Vec::new(), 0_usize);
-    while let Some(place) = next {
-        let page =
-            visitor.client.read::<AuditPage>(format!("/api/v1/audit?limit={PAGE}&next={place}")).await?.value;
-        read += page.records.len();
-        let past = page.records.last().is_some_and(|line| line.index > upto);
-        records.extend(page.records.into_iter().filter(|line| line.index <= upto && fits(line)));
-        next = page.next.filter(|_| !past);
-        if read >= LINES_MAX {
-            return Ok((records, next.is_some()));
-        }
+    let mut records = Vec::new();
+    while let Some(place) = next.as_ref().filter(|_| *calls > 0 && records.len() < LINES_MAX) {
+        let path = format!("/api/v1/audit?forms=true&until={upto}&limit={PAGE}&next={place}{filter}");
+        let page = visitor.client.read::<AuditPage>(path).await?.value;
+        records.extend(page.records);
+        (next, *calls) = (page.next, *calls - 1);
     }
-    Ok((records, false))
+    Ok((records, next.is_some()))
 }
 
 /// Reads the audit lines in the index range `(floor, upto]` that match the user's filter, newest first. The API reads
 /// only forwards, so this function steps backwards through index ranges (windows) of growing size. It stops after
-/// `WINDOWS_MAX` windows, or once the number of lines exceeds `wanted`.
+/// `CALLS_MAX` calls, or once the number of lines exceeds `wanted`.
 ///
 /// Returns the lines, the exclusive lower bound of the range that was read, and whether a window was truncated.
 async fn newest_lines(
@@ -63,19 +61,16 @@ async fn newest_lines(
     upto: u64,
     wanted: usize,
 ) -> Result<(Vec<AuditLine>, u64, bool), Failure> {
-    let (mut found, mut after, mut size, mut is_cut) = (Vec::new(), upto, 1_u64, false);
-    for _ in 0..WINDOWS_MAX {
-        if after <= floor || found.len() > wanted {
-            break;
-        }
+    let (mut found, mut after, mut size, mut is_cut, mut calls) = (Vec::new(), upto, 1_u64, false, CALLS_MAX);
+    while after > floor && found.len() <= wanted && calls > 0 {
         let from = after.saturating_sub(size).max(floor);
-        let (window, cut) = lines(visitor, from, after).await?;
-        if cut && size > 1 {
-            size = 1;
+        let (window, cut) = lines(visitor, from, after, &mut calls).await?;
+        if cut && (size > 1 || calls == 0) {
+            size = (size / 16).max(1);
             continue;
         }
         found.extend(window.into_iter().rev());
-        (after, size, is_cut) = (from, size * 4, is_cut || cut);
+        (after, size, is_cut) = (from, size.saturating_mul(4), is_cut || cut);
     }
     Ok((found, after, is_cut))
 }
@@ -104,7 +99,8 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     if let Some(file) = exports::requested(&visitor).await? {
         let floor = floor.unwrap_or(0);
         let (records, after, cut) = newest_lines(&visitor, floor, upto, LINES_MAX).await?;
-        let table = table(records.iter().map(file_row), after, upto);
+        let table =
+            table(records.iter().map(if file.is_for_print() { page_row } else { file_row }), after, upto);
         return file.write(&table, "log-audit", newest, cut || after > floor).await;
     }
     let (floor, wanted) = (floor.unwrap_or(0), skipped + SHOWN);
@@ -116,7 +112,12 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         }
         None => (after, (after > floor).then(|| format!("{after}-0"))),
     };
-    let events: Vec<_> = [("", "Semua kejadian")].into_iter().chain(audit_labels::EVENTS).collect();
+    let steps = EventKind::ALL.map(|kind| (format!("form_{}", kind.name()), event_words(kind.name())));
+    let events: Vec<_> = [("", "Semua kejadian")]
+        .into_iter()
+        .chain(steps.iter().map(|(name, label)| (name.as_str(), *label)))
+        .chain(audit_labels::EVENTS)
+        .collect();
     let fields = vec![
         visitor.query_field("akun", "Akun").optional(),
         Field::choice("kejadian", "Kejadian", &events, visitor.query_value("kejadian")),
@@ -149,7 +150,7 @@ fn row(line: &AuditLine, actor: &str, event: &str, detail: fn(&str, &str) -> Str
     ])
 }
 
-/// A table row for export. It keeps the API's untranslated names, because programs read them.
+/// A row of a CSV or XLSX file. It keeps the API's untranslated names, because programs read them.
 fn file_row(line: &AuditLine) -> Row {
     row(line, &line.actor, &line.event, |name, value| format!("{name}={value}"))
 }

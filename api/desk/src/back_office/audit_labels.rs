@@ -1,7 +1,7 @@
 //! Indonesian labels for the events, actors and details of the audit log. An unknown name is shown untranslated.
 
 /// The API name of each audit event, with its Indonesian label.
-pub(super) const EVENTS: [(&str, &str); 36] = [
+pub(super) const EVENTS: [(&str, &str); 37] = [
     ("signed_in", "Masuk"),
     ("signed_out", "Keluar"),
     ("sign_in_failed", "Gagal masuk"),
@@ -13,6 +13,7 @@ pub(super) const EVENTS: [(&str, &str); 36] = [
     ("sessions_ended", "Semua sesi diakhiri"),
     ("account_created", "Akun dibuat"),
     ("account_changed", "Akun diubah"),
+    ("contact_changed", "Nama atau telepon pemegang akun diubah"),
     ("complained", "Laporan warga masuk"),
     ("complaint_answered", "Laporan warga dijawab"),
     ("text_released", "Keterangan pelapor ditampilkan"),
@@ -40,7 +41,7 @@ pub(super) const EVENTS: [(&str, &str); 36] = [
     ("storage_changed", "Penyimpanan foto diubah"),
 ];
 
-const DETAILS: [(&str, &str); 28] = [
+const DETAILS: [(&str, &str); 33] = [
     ("active", "aktif"),
     ("address", "alamat"),
     ("after", "sesudah"),
@@ -54,18 +55,23 @@ const DETAILS: [(&str, &str); 28] = [
     ("credential", "sandi atau kode baru"),
     ("enabled", "dipasang"),
     ("false", "tidak"),
+    ("import", "impor"),
     ("key", "kunci"),
     ("kind", "jenis"),
+    ("level", "tingkat"),
     ("name", "nama"),
     ("number", "nomor"),
     ("password", "kata sandi"),
     ("public", "warga"),
+    ("request", "permintaan"),
     ("reason", "alasan"),
     ("registered", "DPT"),
     ("release", "rilis"),
+    ("revision", "revisi"),
     ("role", "peran"),
     ("scope", "lingkup"),
     ("seats", "kursi"),
+    ("sha256", "sidik data"),
     ("system", "sistem"),
     ("threshold_basis_points", "ambang batas (0,01 %)"),
     ("true", "ya"),
@@ -76,7 +82,10 @@ fn translated<'a>(table: &[(&str, &'static str)], name: &'a str) -> &'a str {
 }
 
 pub(super) fn event(name: &str) -> &str {
-    translated(&EVENTS, name)
+    match name.strip_prefix("form_") {
+        Some(step) => api_site::web::event_words(step),
+        None => translated(&EVENTS, name),
+    }
 }
 
 pub(super) fn actor(name: &str) -> &str {
@@ -87,6 +96,7 @@ pub(super) fn actor(name: &str) -> &str {
 pub(super) fn detail(name: &str, value: &str) -> String {
     let label = match name {
         "role" => api_contract::words::role_label(value),
+        "level" => api_site::web::level_words(value),
         "kind" => api_site::web::complaint_label(value),
         "verdict" => return format!("jawaban: {}", api_site::web::verdict_label(value)),
         "active" | "by" | "credential" | "enabled" => translated(&DETAILS, value),

@@ -142,6 +142,7 @@ pub(super) enum Kind {
     Text,
     Password,
     Number,
+    Date,
     Lines,
     File,
     Check,

@@ -1,28 +1,25 @@
 //! The printable card that shows an account's new activation code. An officer's card also shows the SMS code.
 
 use api_contract::client::Call;
-use api_contract::conditions::card_warning;
 use api_contract::dto::accounts::{AccountEntry, CodeIssued};
 use api_contract::dto::session::App;
-use api_contract::dto::status::Status;
 use api_contract::words::imprint;
 use axum::response::Response;
 use tally::account::Role;
-use texts::Language;
 
 use super::blocks::{Block, Link, Section};
 use super::failure::Failure;
 use super::frame::{self, Frame};
 use super::places::scope_name;
 use super::visitor::Visitor;
-use super::{sms_codes, urls};
+use super::{card_sheets, sms_codes, urls};
 
-/// Sends `call`, which issues an activation code, and shows the card with that code.
+/// Sends `call`, which issues an activation code, and shows the card with that code. With `same_code` in the call, a double
+/// click shows the same card.
 pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Failure> {
     // Fetch the address and the SMS gateways' numbers before issuing the code. Otherwise a failed fetch would leave an
     // issued code that is never shown.
-    let status = visitor.client.read::<Status>("/api/v1/status?consistency=local").await?.value;
-    let origin = status.common_url.unwrap_or_else(|| format!("https://{}", visitor.host));
+    let origin = card_sheets::origin(visitor).await?;
     let numbers = sms_codes::numbers(visitor).await?;
     let CodeIssued { account, code } = visitor.client.call::<CodeIssued>(call).await?.value;
     let note = match code {
@@ -30,16 +27,14 @@ pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Fa
             "Kode ini hanya ditampilkan sekali. Cetak kartunya, dan berikan langsung kepada pemiliknya.",
         ),
         None => Block::warning(
-            "Permintaan ini sudah dikerjakan tadi dan kodenya tidak ditampilkan lagi. Atur ulang akun untuk kode baru.",
+            "Kode dari permintaan ini sudah diganti, atau dibuat dalam sesi lain. Atur ulang akun untuk kode baru.",
         ),
     };
     let links = Block::Links(vec![
         Link::new(urls::account(&account.username), "Buka akun ini"),
         Link::new("/meja/akun", "Daftar akun"),
     ]);
-    let unreachable =
-        card_warning(&origin, Language::Indonesian).filter(|_| code.is_some() && !visitor.is_demo);
-    let unreachable = unreachable.map(|fault| Block::Warning(fault.replace('`', "") + "."));
+    let unreachable = card_sheets::origin_warning(visitor, &origin).filter(|_| code.is_some());
     let mut sections = vec![Section::new("", unreachable.into_iter().chain([note, links]).collect())];
     if let Some(code) = code {
         sections.push(card(visitor, &origin, &account, &code, &numbers).await);

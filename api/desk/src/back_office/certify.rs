@@ -12,7 +12,7 @@ use super::blocks::{Block, Field, Form, Kind, Row, Section, Table, columns};
 use super::contests::{self, Menu};
 use super::failure::Failure;
 use super::form::{Target, take_step};
-use super::frame::Frame;
+use super::frame::{self, Frame};
 use super::places::Place;
 use super::session::FormPost;
 use super::urls::{self, escaped, parameter};
@@ -70,7 +70,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         blocks.extend(urls::next_page_link(&visitor, answer.value.next.as_deref()));
         sections.push(Section::new("Formulir", blocks));
     }
-    Ok(frame.page(sections))
+    Ok(frame::page_with_script(frame, "Pengesahan", sections))
 }
 
 /// Builds the checkbox list for bulk certification. It includes only the forms that the account can certify.

@@ -97,6 +97,10 @@ pub(super) async fn read_all<P: DeserializeOwned, R>(
 }
 
 impl File {
+    pub(super) fn is_for_print(&self) -> bool {
+        self.shape == Shape::Pdf
+    }
+
     /// Writes `table` in the requested file format, with a line that states the source of the data.
     pub(super) async fn write(
         self,

@@ -8,10 +8,40 @@ use http::StatusCode;
 use super::blocks::{Block, Section};
 use super::frame::Frame;
 use super::urls::escaped;
+use super::visitor::Visitor;
 use crate::bodies::BodyError;
 
+/// The labels of the pages' fields, by the name of the API's field.
+const FIELD_LABELS: [(&str, &str); 14] = [
+    ("contact", "Kontak"),
+    ("current", "Kata sandi sekarang"),
+    ("helpdesk", "Yang dihubungi petugas"),
+    ("holder", "Nama pemegang"),
+    ("level", "Tingkat"),
+    ("merged_into", "Digabung ke"),
+    ("officer_term", "Sebutan petugas"),
+    ("password", "Kata sandi"),
+    ("phone", "Telepon"),
+    ("reason", "Alasan"),
+    ("scope", "Lingkup"),
+    ("text", "Alasan"),
+    ("totp", "Kode autentikator"),
+    ("username", "Nama akun"),
+];
+
+/// An error of the API's field at `pointer`, in the words of the pages.
+fn field_fault(pointer: &str, detail: &str) -> String {
+    let label = FIELD_LABELS.iter().find(|(name, _)| pointer.rsplit('/').next() == Some(name));
+    // Only a file's fields are named by their pointers.
+    let label =
+        label.map_or(if pointer.starts_with("/amendments") { "" } else { pointer }, |(_, label)| label);
+    let note =
+        if detail.contains(" bita") { " Huruf beraksen dan emoji dihitung lebih dari satu." } else { "" };
+    format!("{label}{}{}{note}", if label.is_empty() { "" } else { ": " }, detail.replace(" bita", " huruf"))
+}
+
 /// An error to show instead of a page.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Failure {
     pub(super) status: StatusCode,
     title: String,
@@ -89,6 +119,13 @@ impl Failure {
         }
     }
 
+    /// A command has refused its work, for these reasons.
+    pub(super) fn refused(reasons: Vec<String>) -> Self {
+        let mut reasons = reasons.into_iter();
+        let first = Self::bad_request(&reasons.next().unwrap_or_default());
+        Self { title: "Tidak dikerjakan".to_owned(), places: reasons.collect(), ..first }
+    }
+
     pub(super) fn forbidden() -> Self {
         Self::new(Code::Forbidden, &Code::Forbidden.advice(texts::Language::Indonesian))
     }
@@ -114,10 +151,7 @@ impl Failure {
                 let places = problem.extra.errors.unwrap_or_default();
                 let pointers = places.iter().map(|place| place.pointer.clone()).collect();
                 let flags = problem.extra.flags.unwrap_or_default();
-                let places = places.into_iter().map(|place| {
-                    let separator = if place.pointer.is_empty() { "" } else { ": " };
-                    format!("{}{separator}{}", place.pointer, place.detail)
-                });
+                let places = places.into_iter().map(|place| field_fault(&place.pointer, &place.detail));
                 let flags = flags.into_iter().map(|flag| format!("{}: {}", flag.rule, flag.message));
                 Self {
                     status: StatusCode::from_u16(problem.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR),
@@ -143,6 +177,18 @@ impl Failure {
                 )
             }
         }
+    }
+
+    pub(super) fn blocks(self) -> Vec<Block> {
+        [Block::Warning(self.detail)].into_iter().chain(self.places.into_iter().map(Block::Text)).collect()
+    }
+
+    pub(super) fn page(self, visitor: Option<&Visitor>) -> Response {
+        let signed_out = || Frame::signed_out(&self.title, String::new());
+        let frame = visitor.map_or_else(signed_out, |visitor| Frame::signed_in(&self.title, visitor));
+        let (status, mut blocks) = (self.status, self.blocks());
+        blocks.push(Block::link("/meja/", "Ke ringkasan"));
+        (status, Frame { notice: None, ..frame }.page(vec![Section::new("", blocks)])).into_response()
     }
 
     /// The message for the user, in one line.
@@ -178,10 +224,8 @@ impl IntoResponse for Failure {
             let wanted = self.wanted.map(|path| format!("?ke={}", escaped(&path))).unwrap_or_default();
             return Redirect::to(&format!("/meja/masuk{wanted}")).into_response();
         }
-        let mut blocks = vec![Block::Warning(self.detail)];
-        blocks.extend(self.places.into_iter().map(Block::Text));
-        blocks.push(Block::link("/meja/", "Ke ringkasan"));
-        let frame = Frame::signed_out(&self.title, String::new());
-        (self.status, frame.page(vec![Section::new("", blocks)])).into_response()
+        let mut response = self.clone().page(None);
+        response.extensions_mut().insert(self);
+        response
     }
 }

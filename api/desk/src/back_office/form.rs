@@ -135,7 +135,10 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
         )));
     }
     for flag in &tally.flags {
-        blocks.push(Block::Text(format!("{}: {}", flag.rule, flag.message)));
+        let is_approved = flag.rule == "R27" && !tally.approval_pending;
+        let message =
+            if is_approved { "Koreksi besar ini sudah disetujui orang kedua." } else { &flag.message };
+        blocks.push(Block::Text(format!("{}: {message}", flag.rule)));
     }
     Section::new("", blocks)
 }
@@ -153,7 +156,12 @@ fn history(visitor: &Visitor, contest: &Contest, tally: &TallyPage) -> Table {
         let role = visitor.role_label(&entry.role);
         entry.account.as_ref().map_or_else(|| role.to_owned(), |account| format!("{role} ({account})"))
     };
-    let rows = tally.history.iter().rev().take(HISTORY_MAX).map(|entry| {
+    let changes = |position: usize, entry: &HistoryEntry| {
+        let earlier = tally.history[..position].iter().rev().find_map(|earlier| earlier.form.as_ref());
+        let forms = earlier.zip(entry.form.as_ref()).filter(|_| entry.kind == "correction");
+        forms.map(|(before, after)| paper::changes(contest, before, after)).unwrap_or_default()
+    };
+    let rows = tally.history.iter().enumerate().rev().take(HISTORY_MAX).map(|(position, entry)| {
         Row::new(vec![
             event_words(&entry.kind).into(),
             entry.revision.into(),
@@ -161,12 +169,22 @@ fn history(visitor: &Visitor, contest: &Contest, tally: &TallyPage) -> Table {
             actor(entry).into(),
             entry.reason.clone().unwrap_or_default().into(),
             votes(entry).into(),
+            changes(position, entry).into(),
             entry.index.into(),
         ])
     });
     Table {
         caption: "Yang terbaru di atas".to_owned(),
-        columns: columns(&["Kejadian", "#Revisi", "Waktu", "Oleh", "Alasan", "Suara", "#Indeks"]),
+        columns: columns(&[
+            "Kejadian",
+            "#Revisi",
+            "Waktu",
+            "Oleh",
+            "Alasan",
+            "Suara",
+            "Yang diubah",
+            "#Indeks",
+        ]),
         rows: rows.collect(),
         empty: "Belum ada formulir dari TPS ini.".to_owned(),
     }
@@ -179,15 +197,14 @@ pub(super) async fn take_step(
     target: Target<'_>,
     key: uuid::Uuid,
 ) -> Result<(), Failure> {
-    shown::check(&posted.visitor, (target.contest, target.station), (shown::index(posted)?, key), |_| true)
-        .await?;
     let level = Some(posted.text("tingkat").to_owned()).filter(|level| !level.is_empty());
     let body = StepBody { reason: posted.text("alasan").to_owned(), level };
     let path = format!("/api/v1/tallies/{}/{}/{step}", escaped(target.contest), escaped(target.station));
-    let call = Call::new(Method::POST, path)
-        .with_json(&body)?
-        .with_key(key)?
-        .with_header("if-match", &format!("\"{}\"", target.revision))?;
+    let call = shown::if_unchanged(
+        Call::new(Method::POST, path).with_json(&body)?.with_key(key)?,
+        posted,
+        target.revision,
+    )?;
     posted.visitor.client.call::<Moved>(&call).await?;
     Ok(())
 }

@@ -2,7 +2,7 @@
 //!
 //! The page and the export use the same filter. A truncated export is marked as such.
 
-use api_contract::dto::forms::{FormEntry, Forms};
+use api_contract::dto::forms::{FormEntry, Forms, OfficerContact};
 use api_site::export::Value;
 use api_site::web::{state_words, when};
 use axum::response::Response;
@@ -85,9 +85,17 @@ fn filter(visitor: &Visitor, contests: &Menu, place: &Place) -> Form {
     Form::query("/meja/formulir", fields)
 }
 
+/// Whom to call about a missing form.
+fn officers(officers: &[OfficerContact]) -> Value {
+    let contacts =
+        officers.iter().map(|officer| format!("{} {}", officer.holder, officer.phone).trim().to_owned());
+    contacts.collect::<Vec<_>>().join("; ").into()
+}
+
 /// Builds the table of forms. If `blind` is set, each unread form links directly to its second-reading page. The
 /// reviewer then does not see the form's counts before reading it.
 fn table(contests: &Menu, place: &Place, forms: Vec<FormEntry>, blind: bool) -> Table {
+    let has_officers = forms.iter().any(|form| !form.officers.is_empty());
     let rows = forms.into_iter().map(|form| {
         let at = form.updated_at.as_deref().map_or(Value::Unknown, |at| when(at, &form.station).into());
         let state = if form.approval_pending {
@@ -98,7 +106,7 @@ fn table(contests: &Menu, place: &Place, forms: Vec<FormEntry>, blind: bool) -> 
         let is_unread = !form.seen && matches!(form.state.as_str(), "reported" | "disputed" | "held");
         let page = if blind && is_unread { "/baca" } else { "" };
         let address = format!("/meja/formulir/{}/{}{page}", contests.chosen, form.station);
-        let cells = vec![
+        let mut cells = vec![
             form.station.into(),
             form.name.into(),
             form.village.into(),
@@ -107,6 +115,7 @@ fn table(contests: &Menu, place: &Place, forms: Vec<FormEntry>, blind: bool) -> 
             form.rules.join(" ").into(),
             at,
         ];
+        cells.extend(has_officers.then(|| officers(&form.officers)));
         Row::linked(address, cells)
     });
     Table {
@@ -119,7 +128,10 @@ fn table(contests: &Menu, place: &Place, forms: Vec<FormEntry>, blind: bool) -> 
             "#Revisi",
             "Tanda",
             "Terakhir berubah",
-        ]),
+        ])
+        .into_iter()
+        .chain(columns(if has_officers { &["Petugas"] } else { &[] }))
+        .collect(),
         rows: rows.collect(),
         empty: "Tidak ada formulir seperti itu di bagian ini.".to_owned(),
     }

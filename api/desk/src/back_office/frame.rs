@@ -78,7 +78,7 @@ pub(super) struct Frame {
 }
 
 /// The notices that the query parameter `pesan` can select. Other values are ignored, so a URL cannot inject text.
-const MESSAGES: [(&str, &str); 20] = [
+const MESSAGES: [(&str, &str); 21] = [
     ("disimpan", "Formulir disimpan. Angka sebelumnya tetap ada dalam riwayat."),
     ("ditahan", "Formulir ditahan dan tidak ikut dijumlahkan."),
     ("dilepas", "Penahanan dicabut; formulir ikut dijumlahkan."),
@@ -92,6 +92,7 @@ const MESSAGES: [(&str, &str); 20] = [
     ("keterangan-tampil", "Keterangan pelapor tampil di halaman TPS."),
     ("keterangan-ditarik", "Keterangan pelapor ditarik."),
     ("foto-ditarik", "Foto ditarik. Salinan di peramban dan proksi hilang dalam beberapa jam."),
+    ("data-diubah", "Perubahan disimpan."),
     ("akun-diubah", "Akun diubah."),
     ("sesi-diakhiri", "Semua sesi akun itu diakhiri."),
     ("sandi-diganti", "Kata sandi diganti. Masuk dengan yang baru."),

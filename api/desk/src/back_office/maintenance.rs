@@ -14,13 +14,13 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 use tally::units::to_u64;
 
-use super::blocks::{Block, Field, Form, Row, Section, Table, columns};
+use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
 use super::failure::{Failure, optional};
 use super::frame::Frame;
 use super::places::Place;
 use super::session::FormPost;
-use super::urls;
 use super::visitor::Visitor;
+use super::{amendments, card_sheets, election, organiser, urls};
 
 /// Number of contests shown per page.
 const CONTESTS_MAX: usize = 50;
@@ -30,6 +30,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let rescanned = visitor.client.read::<Rescanned>("/api/v1/attachments/rescan").await?;
     let mut sections = vec![contests(&visitor).await?, regions(&visitor).await?];
     if visitor.is(&["super_admin"]) {
+        sections.insert(0, Section::new("Menyiapkan pemilihan", vec![first_steps()]));
         sections.push(super::master::upload_section(uuid::Uuid::new_v4()));
     }
     let node = rescanned.node.unwrap_or_default();
@@ -41,6 +42,16 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     Ok(frame.read_at(rescanned.node, rescanned.index).page(sections))
 }
 
+/// The links to the steps that prepare an election, in their order.
+pub(super) fn first_steps() -> Block {
+    let steps = [
+        (election::PATH, "Muat pemilihan"),
+        (organiser::PATH, "Penyelenggara dan logo"),
+        (card_sheets::PATH, "Kartu"),
+    ];
+    Block::Links(steps.map(|(address, label)| Link::new(address, label)).into())
+}
+
 fn step_form(what: &str, button: &str) -> Block {
     Block::Form(Form::post("/meja/perawatan", button, vec![Field::hidden("langkah", what)]))
 }
@@ -49,6 +60,7 @@ async fn contests(visitor: &Visitor) -> Result<Section, Failure> {
     let cursor = urls::parameter("next", visitor.query_value("lanjut"));
     let path = format!("/api/v1/catalog/0?limit={CONTESTS_MAX}{cursor}");
     let CatalogPage { contests, next } = visitor.client.read(path).await?.value;
+    let amends = visitor.is(&["super_admin"]);
     let rows = contests.iter().map(|contest| Row {
         cells: vec![
             contest.id.as_str().into(),
@@ -58,7 +70,11 @@ async fn contests(visitor: &Visitor) -> Result<Section, Failure> {
             to_u64(contest.option_count).into(),
             contest.poll_day.as_deref().into(),
         ],
-        address: Some(format!("/meja/rekap?pemilihan={}&wilayah={}", contest.id, contest.region)),
+        address: Some(if amends {
+            amendments::contest_path(&contest.id)
+        } else {
+            format!("/meja/rekap?pemilihan={}&wilayah={}", contest.id, contest.region)
+        }),
         pick: None,
     });
     let table = Table {
@@ -67,8 +83,18 @@ async fn contests(visitor: &Visitor) -> Result<Section, Failure> {
         rows: rows.collect(),
         empty: "Belum ada pemilihan.".to_owned(),
     };
-    let more = urls::next_page_link(visitor, next.as_deref());
-    Ok(Section::new("Pemilihan", [Block::Table(table)].into_iter().chain(more).collect()))
+    let mut blocks = vec![Block::Table(table)];
+    blocks.extend(urls::next_page_link(visitor, next.as_deref()));
+    if amends {
+        let text = "Buka sebuah pemilihan untuk membatalkan calon atau menutup penghitungannya.";
+        blocks.extend((!contests.is_empty()).then(|| Block::text(text)));
+        let path = format!("/api/v1/catalog/0?retired=true&limit={CONTESTS_MAX}");
+        let closed = visitor.client.read::<CatalogPage>(path).await?.value.contests.into_iter();
+        let links = closed
+            .map(|one| Link::new(amendments::contest_path(&one.id), format!("Sudah ditutup: {}", one.name)));
+        blocks.push(Block::Links(links.collect()));
+    }
+    Ok(Section::new("Pemilihan", blocks))
 }
 
 async fn regions(visitor: &Visitor) -> Result<Section, Failure> {
@@ -80,14 +106,18 @@ async fn regions(visitor: &Visitor) -> Result<Section, Failure> {
         blocks.push(Block::text("Wilayah ini belum dimuat."));
         return Ok(Section::new("Wilayah dan TPS", blocks));
     };
-    let page = answer.value;
+    let (page, amends) = (answer.value, visitor.is(&["super_admin"]));
     let rows = page.children.into_iter().map(|child| match child {
         RegionChild::Region(line) => Row::linked(
             format!("/meja/perawatan?wilayah={}", line.code),
             vec![line.code.into(), line.name.into(), line.stations.into(), Value::Unknown],
         ),
         RegionChild::Station(line) => {
-            Row::new(vec![line.code.into(), line.name.into(), Value::Count(1), line.registered.into()])
+            let address = amends.then(|| format!("{}?kode={}", amendments::STATION_PATH, line.code));
+            Row {
+                address,
+                ..Row::new(vec![line.code.into(), line.name.into(), Value::Count(1), line.registered.into()])
+            }
         }
     });
     blocks.push(Block::Table(Table {
@@ -96,6 +126,14 @@ async fn regions(visitor: &Visitor) -> Result<Section, Failure> {
         rows: rows.collect(),
         empty: "Belum ada yang dimuat di bawahnya.".to_owned(),
     }));
+    if amends {
+        let code = Field::new("kode", "Tarik atau pulihkan TPS", Kind::Text)
+            .with_hint("kode TPS, atau pilih TPS di tabel desanya");
+        blocks.push(Block::Form(Form {
+            button: "Buka TPS".to_owned(),
+            ..Form::query(amendments::STATION_PATH, vec![code])
+        }));
+    }
     Ok(Section::new("Wilayah dan TPS", blocks))
 }
 

@@ -10,12 +10,11 @@ use api_contract::dto::master::{AccountEntry, AccountsBody, Defined, RegionsBody
 use api_contract::dto::regions::RegionPage;
 use api_contract::dto::status::Status;
 use api_contract::dto::text::grouped;
-use api_contract::limits::BULK_BYTES_MAX;
 use api_contract::routes::OfficerCall;
+use api_loading::accounts::{AccountList, AccountRow};
 use api_loading::contests::{check_numbers, kind_warning};
 use api_loading::register::Register;
 use api_loading::{Comparison, halves};
-use axum::extract::{FromRequest as _, FromRequestParts as _, Multipart, Request, State};
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use table::Fault;
@@ -23,18 +22,16 @@ use tally::ids::hex;
 
 use super::blocks::{Block, Field, Form, FormMethod, Kind, Row, Section, Table, columns};
 use super::failure::Failure;
+use super::file_post::FilePost;
 use super::frame::{self, Frame, Notice};
 use super::session::FormPost;
-use super::state::BackOffice;
 use super::uploads::{self, Upload};
 use super::visitor::Visitor;
-use super::{accounts, exports, sms_codes};
-use crate::bodies::{self, BodyError};
+use super::{accounts, card_sheets, exports, places, sms_codes};
 
 /// An uploaded account with its activation code and, if it has one, its SMS code.
 struct NewCodes {
-    username: String,
-    scope: String,
+    account: AccountRow,
     activation: String,
     sms: Option<String>,
 }
@@ -55,7 +52,7 @@ const KINDS: [(&str, &str); 4] = [
     ("wilayah", "Wilayah: kolom kode, nama"),
     ("tps", "TPS: kolom kode, jenis, nama, dpt"),
     ("pemilihan", "Pemilihan: JSON seperti docs/contests"),
-    ("akun", "Akun: kolom akun, peran, lingkup (paling banyak 500)"),
+    ("akun", "Akun: kolom akun, peran, lingkup, nama, telepon (paling banyak 500)"),
 ];
 
 pub(super) fn upload_section(key: uuid::Uuid) -> Section {
@@ -65,51 +62,18 @@ pub(super) fn upload_section(key: uuid::Uuid) -> Section {
     ];
     let form = Form::with_key(key, "/meja/unggah", "Unggah", fields);
     let form = Form { method: FormMethod::Multipart, inline: true, ..form };
-    let text = "Sel kosong tidak menghapus apa pun. Untuk data seluruh negeri pakai perintah rakit import.";
+    let text = "Untuk tabel dengan kode. Daftar TPS dengan nama kecamatan dan desa diunggah di Muat pemilihan. Sel kosong \
+                tidak menghapus apa pun.";
     Section::new("Unggah berkas", vec![Block::text(text), Block::Form(form)])
 }
 
-/// Parses a multipart form into its fields and its file.
-async fn read_multipart(request: Request) -> Result<(Vec<(String, String)>, Option<Bytes>), Failure> {
-    let (parts, body) = request.into_parts();
-    let bytes = bodies::read(&parts, body, BULK_BYTES_MAX).await.map_err(|error| {
-        let advice =
-            "Berkas lebih besar daripada 4 MB. Bagi menjadi beberapa berkas, atau pakai rakit import.";
-        if error == BodyError::TooLarge { Failure::bad_request(advice) } else { error.into() }
-    })?;
-    // The parser copies the body into its buffer, and from there into the fields.
-    bodies::reserve(&parts, 2 * bytes.len())?;
-    let request = Request::from_parts(parts, bytes.into());
-    let mut multipart = Multipart::from_request(request, &()).await.map_err(|_| Failure::unreadable())?;
-    let (mut fields, mut file) = (Vec::new(), None);
-    while let Some(field) = multipart.next_field().await.map_err(|_| Failure::unreadable())? {
-        let name = field.name().unwrap_or_default().to_owned();
-        if name == "berkas" {
-            file = Some(field.bytes().await.map_err(|_| Failure::unreadable())?);
-        } else {
-            fields.push((name, field.text().await.map_err(|_| Failure::unreadable())?));
-        }
-    }
-    Ok((fields, file))
-}
-
 /// `POST /meja/unggah`.
-pub(super) async fn upload(State(desk): State<BackOffice>, request: Request) -> Result<Response, Failure> {
-    let (mut parts, body) = request.into_parts();
-    super::session::refuse_foreign(&parts)?;
-    let visitor = Visitor::from_request_parts(&mut parts, &desk).await?;
-    // The API would refuse other roles too, but only after the file has been read and decompressed.
-    if !visitor.is(&["super_admin"]) {
-        return Err(Failure::forbidden());
-    }
-    let (fields, file) = read_multipart(Request::from_parts(parts, body)).await?;
-    let posted = FormPost::with(visitor, fields)?;
-    let file = file
-        .filter(|file| !file.is_empty())
-        .ok_or_else(|| Failure::bad_request("Pilih berkas lebih dahulu."))?;
+pub(super) async fn upload(post: FilePost) -> Result<Response, Failure> {
+    let file = post.file("berkas").ok_or_else(|| Failure::bad_request("Pilih berkas lebih dahulu."))?;
+    let posted = post.posted;
     let key = posted.key()?;
     match load(&posted, key, file).await {
-        Ok(outcome) => Ok(result_page(&posted.visitor, &outcome)),
+        Ok(outcome) => Ok(result_page(&posted.visitor, key, &outcome)),
         Err(failure) if failure.is_outcome_unknown => Ok(retry_page(&posted.visitor, &failure, key)),
         Err(failure) => Err(failure),
     }
@@ -121,32 +85,54 @@ async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<Outcome
     let (kind, slot) = (posted.text("jenis").to_owned(), exports::take_slot(&posted.visitor)?);
     let read = tokio::task::spawn_blocking(move || (uploads::read(&kind, file), slot)).await;
     let (upload, _slot) = read.map_err(|_| Failure::unreadable())?;
-    let mut issued = Vec::new();
+    let (mut issued, mut warnings) = (Vec::new(), Vec::new());
     let defined = match upload? {
         Upload::Register(register) => store(&posted.visitor, register).await?,
         Upload::Contests(contests) => return store_contests(&posted.visitor, key, &contests).await,
         Upload::Accounts(list) => {
+            check_scopes(&posted.visitor, &list).await?;
             let secret = client.token().ok_or_else(Failure::signed_out)?;
             let mut accounts = Vec::with_capacity(list.rows.len());
-            for account in list.rows.iter().map(|row| AccountEntry { password: None, ..row.entry() }) {
+            if list.rows.iter().any(|row| row.password.is_some()) {
+                warnings.push("Kolom password tidak dibaca: setiap akun baru mendapat kode, lalu memilih sandinya sendiri.".to_owned());
+            }
+            for row in list.rows {
+                let account = AccountEntry { password: None, ..row.entry() };
                 // Derive the activation code from the request, so that a retry gets the same code. After a double
                 // submit or a lost response, a random code would differ from the stored one.
                 let code = code::derived(&secret, key.as_bytes(), &account.username);
                 let digest = code::digest(&account.username, &code).ok_or_else(no_code)?;
-                let (username, scope) = (account.username.clone(), account.scope.clone());
-                issued.push(NewCodes { username, scope, activation: code, sms: None });
+                issued.push(NewCodes { account: row, activation: code, sms: None });
                 accounts.push(AccountEntry { code_digest: Some(hex(&digest)), ..account });
             }
             client.define_accounts(key, &AccountsBody { accounts }).await?.value
         }
     };
     if !issued.is_empty() && !sms_codes::numbers(&posted.visitor).await?.is_empty() {
-        for codes in issued.iter_mut().filter(|codes| !defined.kept.contains(&codes.username)) {
-            codes.sms =
-                sms_codes::of(&accounts::named(&posted.visitor, &codes.username).await?, &codes.activation);
+        for codes in issued.iter_mut().filter(|codes| !defined.kept.contains(&codes.account.username)) {
+            codes.sms = sms_codes::of(
+                &accounts::named(&posted.visitor, &codes.account.username).await?,
+                &codes.activation,
+            );
         }
     }
-    Ok(Outcome { defined, issued, warnings: Vec::new() })
+    Ok(Outcome { defined, issued, warnings })
+}
+
+/// Refuses accounts whose place does not exist, because their cards could not work.
+async fn check_scopes(visitor: &Visitor, list: &AccountList) -> Result<(), Failure> {
+    let mut faults = Vec::new();
+    for (row, position) in list.positioned() {
+        let scope = row.scope;
+        if !places::exists(visitor, &scope.to_string()).await? {
+            let cause = texts::text!(both:
+                "tidak ada wilayah atau TPS {scope}; periksa kodenya, atau muat tempatnya dahulu",
+                "there is no region or station {scope}; check the code, or load the place first"
+            );
+            faults.push(Fault::at(position, cause));
+        }
+    }
+    if faults.is_empty() { Ok(()) } else { Err(uploads::failure(faults)) }
 }
 
 /// Stores contests after a dry run, because the API decides each of them separately.
@@ -232,20 +218,30 @@ fn no_code() -> Failure {
     Failure::internal("Simpul ini tidak dapat membuat kode sekarang. Coba simpul lain.")
 }
 
-fn result_page(visitor: &Visitor, Outcome { defined, issued, warnings }: &Outcome) -> Response {
+fn result_page(
+    visitor: &Visitor,
+    key: uuid::Uuid,
+    Outcome { defined, issued, warnings }: &Outcome,
+) -> Response {
     let counts = [("Baru", defined.created), ("Berubah", defined.changed), ("Tetap", defined.unchanged)];
     let mut blocks = vec![Block::pairs(counts.map(|(name, count)| (name, grouped(count))))];
     blocks.extend(warnings.iter().map(|text| Block::warning(text.as_str())));
-    let fresh = issued.iter().filter(|codes| !defined.kept.contains(&codes.username));
+    let fresh = issued.iter().filter(|codes| !defined.kept.contains(&codes.account.username));
     let width = if issued.iter().any(|codes| codes.sms.is_some()) { 4 } else { 3 };
-    let row = |NewCodes { username, scope, activation, sms }: &NewCodes| {
-        let cells = [username, scope, activation, sms.as_deref().unwrap_or_default()];
+    let row = |NewCodes { account, activation, sms }: &NewCodes| {
+        let scope = account.scope.to_string();
+        let cells = [account.username.as_str(), &scope, activation, sms.as_deref().unwrap_or_default()];
         Row::new(cells.into_iter().take(width).map(Into::into).collect())
     };
-    let rows: Vec<Row> = fresh.map(row).collect();
+    let rows: Vec<Row> = fresh.clone().map(row).collect();
     if !issued.is_empty() {
-        let text = "Kode hanya ditampilkan sekali, di halaman ini. Cetak atau simpan sekarang.";
-        blocks.push(Block::warning(text));
+        let text = "Kode hanya ditampilkan sekali, di halaman ini. Unduh kartunya sekarang.";
+        if !rows.is_empty() {
+            blocks.extend([
+                Block::warning(text),
+                card_sheets::listed_form(key, fresh.map(|codes| &codes.account)),
+            ]);
+        }
         blocks.push(Block::Table(Table {
             caption: "Kode aktivasi".to_owned(),
             columns: columns(&["Akun", "Lingkup", "Kode", "Kode SMS"]).into_iter().take(width).collect(),

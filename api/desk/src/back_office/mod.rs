@@ -6,15 +6,20 @@
 
 mod account_search;
 mod accounts;
+mod amendments;
 mod audit;
 mod audit_labels;
 mod blocks;
 mod card;
+mod card_sheets;
 mod certify;
+mod commands;
 mod complaints;
 mod contests;
+mod election;
 mod exports;
 mod failure;
+mod file_post;
 mod form;
 mod form_details;
 mod forms;
@@ -24,6 +29,7 @@ mod home;
 mod maintenance;
 mod master;
 mod new_count;
+mod organiser;
 mod paper;
 mod places;
 mod profile;
@@ -48,16 +54,18 @@ use std::sync::Arc;
 
 use api_contract::limits::BULK_BYTES_MAX;
 use axum::Router;
-use axum::extract::{DefaultBodyLimit, Request};
-use axum::middleware::{Next, from_fn};
+use axum::extract::{DefaultBodyLimit, FromRequestParts as _, Request, State};
+use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{get, post};
 use tally::organiser::Organiser;
 
+pub use api_loading::commands::Commands;
 use failure::Failure;
 pub use frame::with_security_headers;
 pub use session::SESSION_COOKIE;
 use state::BackOffice;
+use visitor::Visitor;
 
 /// Builds the back office routes on top of the API's `routes`.
 pub fn router(
@@ -65,7 +73,10 @@ pub fn router(
     is_demo: impl Fn() -> bool + Send + Sync + 'static,
     is_rehearsal: impl Fn() -> Option<bool> + Send + Sync + 'static,
     organiser: impl Fn() -> Option<Arc<Organiser>> + Send + Sync + 'static,
+    commands: Option<Arc<dyn Commands>>,
 ) -> Router {
+    let desk = BackOffice::new(routes, is_demo, is_rehearsal, organiser, commands);
+    let with_files = DefaultBodyLimit::max(BULK_BYTES_MAX);
     Router::new()
         .route("/meja", get(async || Redirect::permanent("/meja/").into_response()))
         .route("/meja/", get(home::page))
@@ -93,13 +104,30 @@ pub fn router(
         .route("/meja/catatan", get(audit::page))
         .route("/meja/transaksi", get(audit::transaction))
         .route("/meja/perawatan", get(maintenance::page).post(maintenance::begin))
-        .route("/meja/unggah", post(master::upload).layer(DefaultBodyLimit::max(BULK_BYTES_MAX)))
+        .route("/meja/unggah", post(master::upload).layer(with_files))
+        .route(election::PATH, get(election::page).post(election::send).layer(with_files))
+        .route(card_sheets::PATH, get(card_sheets::page).post(card_sheets::send))
+        .route(organiser::PATH, get(organiser::page).post(organiser::send).layer(with_files))
+        .route(amendments::STATION_PATH, get(amendments::station_page).post(amendments::amend_station))
+        .route(
+            "/meja/ubah/pemilihan/{contest}",
+            get(amendments::contest_page).post(amendments::amend_contest),
+        )
         .route("/meja/profil", get(profile::page).post(profile::change))
         .route("/meja/{*rest}", get(async || Failure::not_found()))
-        .with_state(BackOffice::new(routes, is_demo, is_rehearsal, organiser))
-        .layer(from_fn(seal))
+        .with_state(desk.clone())
+        .layer(from_fn_with_state(desk, seal))
 }
 
-async fn seal(request: Request, next: Next) -> Response {
-    with_security_headers(next.run(request).await)
+/// Adds the security headers. Gives an error page the menu of the visitor, which the handler has consumed.
+async fn seal(State(desk): State<BackOffice>, request: Request, next: Next) -> Response {
+    let (mut parts, body) = request.into_parts();
+    let mut response = next.run(Request::from_parts(parts.clone(), body)).await;
+    if let Some(failure) =
+        response.extensions_mut().remove::<Failure>().filter(|failure| failure.status.is_client_error())
+        && let Ok(visitor) = Visitor::from_request_parts(&mut parts, &desk).await
+    {
+        response = failure.page(Some(&visitor));
+    }
+    with_security_headers(response)
 }

@@ -203,29 +203,21 @@ pub(super) async fn send(
     }
     let place = format!("{}/{}", details.contest.id, details.station.code);
     let call = Call::new(Method::PUT, format!("/api/v1/tallies/{place}")).with_json(&body)?.with_key(key)?;
-    let call = match revision {
-        0 => call.with_header("if-none-match", "*")?,
-        _ => call.with_header("if-match", &format!("\"{revision}\""))?,
-    };
-    let (index, names) =
-        (shown::index(&posted)?, (details.contest.id.as_str(), details.station.code.as_str()));
+    let (call, index) = (shown::if_unchanged(call, &posted, revision)?, shown::index(&posted)?);
     // Saving the shown numbers again would only end the form's certification.
     let is_unchanged = is_correction(&posted.visitor)
         && shown::index_of(&details.tally) <= index
         && form == json!(details.tally.form);
-    let (failure, confirmation) =
-        if let Err(failure) = shown::check(&posted.visitor, names, (index, key), |_| true).await {
-            (failure, None)
-        } else if is_unchanged {
-            (Failure::bad_request("Tidak ada angka yang diubah, jadi tidak ada yang disimpan."), None)
-        } else {
-            let Err(error) = posted.visitor.client.call::<Value>(&call).await else {
-                return Ok(Redirect::to(&format!("/meja/formulir/{place}?pesan=disimpan")).into_response());
-            };
-            let rules = Some(to_confirm(&error)).filter(|rules| !rules.is_empty());
-            let confirmation = rules.map(|rules| format!("{digest} {}", rules.join(" ")));
-            (Failure::from(error), confirmation)
+    let (failure, confirmation) = if is_unchanged {
+        (Failure::bad_request("Tidak ada angka yang diubah, jadi tidak ada yang disimpan."), None)
+    } else {
+        let Err(error) = posted.visitor.client.call::<Value>(&call).await else {
+            return Ok(Redirect::to(&format!("/meja/formulir/{place}?pesan=disimpan")).into_response());
         };
+        let rules = Some(to_confirm(&error)).filter(|rules| !rules.is_empty());
+        let confirmation = rules.map(|rules| format!("{digest} {}", rules.join(" ")));
+        (Failure::from(error), confirmation)
+    };
     if failure.needs_sign_in {
         return Err(failure);
     }

@@ -142,6 +142,18 @@ pub(super) fn differences(contest: &Contest, stored: &Form, readings: &[&Form]) 
     }
 }
 
+/// The boxes that a correction has changed, with their old and new numbers.
+pub(super) fn changes(contest: &Contest, before: &Form, after: &Form) -> String {
+    const NAMED_MAX: usize = 6;
+    let rows = differences(contest, before, &[after]).rows;
+    let change = |row: &Row| match row.cells.iter().map(Value::shown).collect::<Vec<_>>().as_slice() {
+        [name, old, new] => format!("{name}: {old} \u{2192} {new}"),
+        _ => String::new(),
+    };
+    let more = (rows.len() > NAMED_MAX).then(|| format!("dan {} kotak lain", rows.len() - NAMED_MAX));
+    rows.iter().take(NAMED_MAX).map(change).chain(more).collect::<Vec<_>>().join("; ")
+}
+
 /// The JSON pointer and label of every box on the form.
 fn boxes(contest: &Contest) -> Vec<(String, String)> {
     let people = PEOPLE.iter().flat_map(|(_, pointer, name)| {

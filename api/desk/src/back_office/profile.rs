@@ -1,6 +1,6 @@
 //! The user's own account: password and second factor.
 //!
-//! A new TOTP secret is shown once, on the page that asks for a code to confirm it.
+//! A new TOTP secret is shown only on the page that asks for a code to confirm it.
 
 use api_contract::client::Call;
 use api_contract::dto::accounts::{PasswordBody, SecondFactorBody, SecondFactorOffer};
@@ -45,14 +45,19 @@ async fn sections(visitor: &Visitor) -> Vec<Section> {
     let form = |button: &str, fields| Block::Form(Form::post("/meja/profil", button, fields));
     let password_note =
         Block::text("Semua sesi akun ini berakhir, juga yang ini; masuk lagi dengan yang baru.");
-    let totp_note = Block::text("Dengan aplikasi autentikator, kata sandi saja tidak cukup untuk masuk.");
+    let second_factor = if account.second_factor {
+        vec![
+            Block::text("Sudah terpasang: untuk masuk, Anda perlu kata sandi dan kodenya."),
+            form("Cabut", remove),
+        ]
+    } else {
+        let text = "Belum terpasang. Dengan aplikasi autentikator, kata sandi saja tidak cukup untuk masuk.";
+        vec![Block::text(text), form("Pasang", offer)]
+    };
     vec![
         Section::new("", vec![Block::pairs(pairs)]),
         Section::new("Ganti kata sandi", vec![password_note, form("Ganti", password)]),
-        Section::new(
-            "Kode autentikator (TOTP)",
-            vec![totp_note, form("Pasang", offer), form("Cabut", remove)],
-        ),
+        Section::new("Kode autentikator (TOTP)", second_factor),
     ]
 }
 
@@ -66,7 +71,11 @@ pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
             let body = PasswordBody { current, password: posted.typed("baru").to_owned() };
             (Call::new(Method::POST, "/api/v1/me/password").with_json(&body)?, "sandi-diganti")
         }
-        "totp-tawar" => return totp_setup_page(&posted.visitor).await,
+        "totp-tawar" => {
+            let call = Call::new(Method::POST, "/api/v1/me/totp");
+            let offer = posted.visitor.client.call::<SecondFactorOffer>(&call).await?.value;
+            return Ok(Frame::signed_in("Pasang kode autentikator", &posted.visitor).page(totp_setup(offer)));
+        }
         "totp-pasang" => {
             let body = SecondFactorBody { secret: Some(text("rahasia")), totp: text("totp") };
             (Call::new(Method::PUT, "/api/v1/me/totp").with_json(&body)?, "totp-dipasang")
@@ -88,24 +97,28 @@ pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
             }
             let mut frame = Frame::signed_in("Profil", &posted.visitor);
             frame.notice = Some(Notice::error(failure.text()));
-            let sections = sections(&posted.visitor).await;
+            // The app has the secret already, so a mistyped code must not replace it.
+            let sections = if message == "totp-dipasang" {
+                totp_setup(SecondFactorOffer { secret: text("rahasia"), uri: text("alamat") })
+            } else {
+                sections(&posted.visitor).await
+            };
             Ok((failure.status, frame.page(sections)).into_response())
         }
     }
 }
 
-/// The page that shows a new secret and asks for a code made with it.
-async fn totp_setup_page(visitor: &Visitor) -> Result<Response, Failure> {
-    let call = Call::new(Method::POST, "/api/v1/me/totp");
-    let offer = visitor.client.call::<SecondFactorOffer>(&call).await?.value;
+/// Shows a new secret and asks for a code made with it.
+fn totp_setup(offer: SecondFactorOffer) -> Vec<Section> {
     let fields = vec![
         Field::hidden("langkah", "totp-pasang"),
         Field::hidden("rahasia", &offer.secret),
+        Field::hidden("alamat", &offer.uri),
         Field::new("totp", "Kode dari aplikasi autentikator", Kind::Text).with_autocomplete("one-time-code"),
     ];
     let mut blocks = vec![Block::text("Pindai dengan aplikasi autentikator, atau ketik rahasianya.")];
     blocks.extend(Block::qr_code(&offer.uri, "Kode QR untuk aplikasi autentikator"));
     blocks.push(Block::Secret(offer.secret));
     blocks.push(Block::Form(Form::post("/meja/profil", "Pasang", fields)));
-    Ok(Frame::signed_in("Pasang kode autentikator", visitor).page(vec![Section::new("", blocks)]))
+    vec![Section::new("", blocks)]
 }

@@ -4,7 +4,6 @@
 
 use api_contract::client::Call;
 use api_contract::dto::forms::{FormEntry, Forms};
-use api_contract::dto::stations::HistoryEntry;
 use api_contract::dto::steps::Reviewed;
 use axum::extract::Path;
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -125,28 +124,15 @@ pub(super) async fn send(
         return Ok((StatusCode::UNPROCESSABLE_ENTITY, render(details, attempt, typed)).into_response());
     }
     let path = format!("/api/v1/tallies/{}/{}/reviews", details.contest.id, details.station.code);
-    let call = Call::new(Method::POST, path)
-        .with_json(&serde_json::json!({ "form": form }))?
-        .with_key(key)?
-        .with_header("if-match", &format!("\"{revision}\""))?;
-    let send = async {
-        // Another reading or a hold leaves the paper as it is.
-        let is_new_paper = |event: &HistoryEntry| event.kind == "report";
-        shown::check(
-            &posted.visitor,
-            (&details.contest.id, &details.station.code),
-            (index, key),
-            is_new_paper,
-        )
-        .await?;
-        Ok::<_, Failure>(posted.visitor.client.call::<Reviewed>(&call).await?.value)
-    };
-    let failure = match send.await {
-        Ok(reviewed) => {
-            return Ok(redirect_after_reading(&posted.visitor, &details, revision, &reviewed).await);
-        }
-        Err(failure) => failure,
-    };
+    let call =
+        Call::new(Method::POST, path).with_json(&serde_json::json!({ "form": form }))?.with_key(key)?;
+    let failure =
+        match posted.visitor.client.call::<Reviewed>(&shown::if_unchanged(call, &posted, revision)?).await {
+            Ok(reviewed) => {
+                return Ok(redirect_after_reading(&posted.visitor, &details, revision, &reviewed.value).await);
+            }
+            Err(error) => Failure::from(error),
+        };
     if failure.needs_sign_in {
         return Err(failure);
     }

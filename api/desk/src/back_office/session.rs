@@ -33,7 +33,9 @@ impl FromRequestParts<BackOffice> for Visitor {
 
     async fn from_request_parts(parts: &mut Parts, desk: &BackOffice) -> Result<Self, Failure> {
         let here = parts.uri.path().to_owned();
-        let wanted = (parts.method == http::Method::GET && here != "/meja/").then(|| here.as_str().into());
+        let wanted =
+            parts.uri.path_and_query().filter(|_| parts.method == http::Method::GET && here != "/meja/");
+        let wanted: Option<Box<str>> = wanted.map(|wanted| wanted.as_str().into());
         let returning = |mut failure: Failure| {
             failure.wanted.clone_from(&wanted);
             failure
@@ -65,8 +67,16 @@ impl FromRequestParts<BackOffice> for Visitor {
             is_demo,
             is_rehearsal,
             organiser,
+            commands: desk.commands.clone(),
         };
         if visitor.may_open(&visitor.here) { Ok(visitor) } else { Err(Failure::forbidden()) }
+    }
+}
+
+impl Visitor {
+    /// Refuses a page whose steps the API would refuse.
+    pub(super) fn require_super_admin(&self) -> Result<(), Failure> {
+        if self.is(&["super_admin"]) { Ok(()) } else { Err(Failure::forbidden()) }
     }
 }
 

@@ -1,15 +1,12 @@
-//! Ties a step to the state of the form that its page showed.
-//!
-//! The revision alone does not: a hold keeps it, and the first real form has the number of the first practice form.
+//! Ties a step to the state of the form that its page showed. The cluster refuses it if the form has changed since.
 
-use api_contract::dto::requests::RequestFound;
-use api_contract::dto::stations::{HistoryEntry, TallyPage};
+use api_contract::client::Call;
+use api_contract::dto::stations::TallyPage;
+use api_contract::routes::SHOWN_INDEX_HEADER;
 
 use super::blocks::Field;
-use super::failure::{Failure, optional};
+use super::failure::Failure;
 use super::session::FormPost;
-use super::urls::escaped;
-use super::visitor::Visitor;
 
 const INDEX: &str = "indeks";
 
@@ -27,18 +24,11 @@ pub(super) fn index_of(tally: &TallyPage) -> u64 {
     tally.history.last().map_or(0, |event| event.index)
 }
 
-/// Refuses a step if an event that `matters` has followed `index`. The repetition of a stored step passes.
-pub(super) async fn check(
-    visitor: &Visitor,
-    (contest, station): (&str, &str),
-    (index, key): (u64, uuid::Uuid),
-    matters: fn(&HistoryEntry) -> bool,
-) -> Result<(), Failure> {
-    let path = format!("/api/v1/stations/{}/{}?consistency=linearizable", escaped(station), escaped(contest));
-    let tally: TallyPage = visitor.client.read(path).await?.value;
-    if !tally.history.iter().any(|event| event.index > index && matters(event)) {
-        return Ok(());
-    }
-    let stored = optional(visitor.client.read::<RequestFound>(format!("/api/v1/requests/{key}")).await)?;
-    stored.map(drop).ok_or_else(Failure::changed)
+/// `call`, on the condition that the form is as the posted page showed it. Revision 0 stands for a missing form.
+pub(super) fn if_unchanged(call: Call, posted: &FormPost, revision: u32) -> Result<Call, Failure> {
+    let call = call.with_header(SHOWN_INDEX_HEADER, &index(posted)?.to_string())?;
+    Ok(match revision {
+        0 => call.with_header("if-none-match", "*")?,
+        _ => call.with_header("if-match", &format!("\"{revision}\""))?,
+    })
 }

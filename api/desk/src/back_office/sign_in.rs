@@ -19,6 +19,7 @@ use super::frame::{self, Frame, Notice};
 use super::session::{FormPost, SESSION_COOKIE, fields, query};
 use super::state::BackOffice;
 use super::transport::{self, InProcessTransport};
+use super::urls::escaped;
 use crate::forgery::{cookie, foreign, proof_of, same, set_cookie};
 
 /// The cookie that provides the CSRF token of the sign-in form.
@@ -38,7 +39,7 @@ struct Attempt {
 
 impl Attempt {
     fn new(parts: &Parts) -> Self {
-        let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "/_-".contains(letter);
+        let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "/_-.?=&%+".contains(letter);
         let asked = query(parts).into_iter().find(|(name, _)| name == "ke").map(|(_, path)| path);
         let next = asked.filter(|path| path.starts_with(HOME) && path.chars().all(is_plain));
         let next = next.unwrap_or_else(|| HOME.to_owned());
@@ -47,7 +48,7 @@ impl Attempt {
 
     fn form(&self) -> Form {
         let username = Field::new("akun", "Nama akun", Kind::Text).with_autocomplete("username");
-        let action = if self.next == HOME { String::new() } else { format!("?ke={}", self.next) };
+        let action = if self.next == HOME { String::new() } else { format!("?ke={}", escaped(&self.next)) };
         let fields = vec![username.with_value(&self.username)];
         let mut form = Form::with_key(self.key, format!("/meja/masuk{action}"), "Masuk", fields);
         let field = |name, label, kind, autocomplete| {

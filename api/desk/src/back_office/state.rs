@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use api_contract::limits::DESK_FILES_MAX;
+use api_loading::commands::Commands;
 use axum::Router;
 use tally::organiser::Organiser;
 use tokio::sync::Semaphore;
@@ -18,6 +19,7 @@ pub(super) struct BackOffice {
     pub(super) is_rehearsal: Arc<dyn Fn() -> Option<bool> + Send + Sync>,
     /// Empty while the node withholds its state.
     pub(super) organiser: Arc<dyn Fn() -> Arc<Organiser> + Send + Sync>,
+    pub(super) commands: Option<Arc<dyn Commands>>,
 }
 
 impl BackOffice {
@@ -26,9 +28,11 @@ impl BackOffice {
         is_demo: impl Fn() -> bool + Send + Sync + 'static,
         is_rehearsal: impl Fn() -> Option<bool> + Send + Sync + 'static,
         organiser: impl Fn() -> Option<Arc<Organiser>> + Send + Sync + 'static,
+        commands: Option<Arc<dyn Commands>>,
     ) -> Self {
         Self {
             routes,
+            commands,
             export_slots: Arc::new(Semaphore::new(DESK_FILES_MAX)),
             is_demo: Arc::new(is_demo),
             is_rehearsal: Arc::new(is_rehearsal),

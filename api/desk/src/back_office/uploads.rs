@@ -6,6 +6,7 @@ use std::io::Read as _;
 
 use api_contract::limits::BULK_BYTES_MAX;
 use api_loading::accounts::{self, AccountList};
+use api_loading::commands::UNPACKED_BYTES_MAX;
 use api_loading::register::{Register, regions_shape, stations_shape};
 use bytes::Bytes;
 use table::{Fault, Input, Row, Shape};
@@ -14,7 +15,6 @@ use texts::text;
 
 use super::failure::Failure;
 
-const UNPACKED_BYTES_MAX: u64 = 32 << 20;
 /// Maximum accounts per file, since one page shows all their codes.
 const ACCOUNTS_MAX: usize = 500;
 /// Maximum stations per file. Loading more would take longer than a browser waits.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use api_contract::client::Client;
 use api_contract::dto::session::Account;
 use api_contract::words::role_label_of;
+use api_loading::commands::Commands;
 use tally::account::Scope;
 use tally::organiser::Organiser;
 use tokio::sync::Semaphore;
@@ -27,6 +28,7 @@ pub(super) struct Visitor {
     pub(super) is_demo: bool,
     pub(super) is_rehearsal: Option<bool>,
     pub(super) organiser: Arc<Organiser>,
+    pub(super) commands: Option<Arc<dyn Commands>>,
 }
 
 impl Visitor {

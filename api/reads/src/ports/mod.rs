@@ -15,6 +15,7 @@ mod view;
 use std::sync::Arc;
 
 use api_contract::dto::cluster::{Cluster, HashPoints, MemberBody, StateHash};
+use api_contract::dto::readiness::Readiness;
 use api_contract::dto::rollout::Rollout;
 use futures_util::future::BoxFuture;
 use tally::command::{Item, Principal};
@@ -113,6 +114,10 @@ pub trait Commands: Send + Sync + 'static {
 pub trait Operations: Send + Sync + 'static {
     /// The cluster as seen from here.
     fn status(&self) -> Cluster;
+    /// The readiness of each other member that answers within four seconds, without its coverage.
+    fn readiness_of_peers(&self) -> BoxFuture<'_, Vec<Readiness>> {
+        Box::pin(async { Vec::new() })
+    }
     /// Whether this node serves officers. False on an edge node, which is read-only.
     fn serves_officers(&self) -> bool;
     /// Whether Raft's main loop responds. Waits at most a second, and needs no leader.

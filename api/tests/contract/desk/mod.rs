@@ -1,6 +1,7 @@
 //! Tests of the back office, whose pages are built on the API routes. The test browser keeps cookies and runs no
 //! scripts.
 
+mod audit;
 mod browser;
 mod complaints;
 mod corrections;
@@ -53,9 +54,12 @@ async fn anonymous_request_redirects_to_sign_in() {
             "{path}: {reply:?}"
         );
     }
-    let asked = browser.get("/meja/rekap").await;
+    let asked = browser.get("/meja/akun/kpps.1?a=b&c=d").await;
     let page = browser.get(asked.header("location")).await;
-    assert!(page.text.contains("action=\"/meja/masuk?ke=/meja/rekap\""), "{page:?}");
+    assert!(
+        page.text.contains("action=\"/meja/masuk?ke=%2Fmeja%2Fakun%2Fkpps.1%3Fa%3Db%26c%3Dd\""),
+        "{page:?}"
+    );
     let wrong = browser.sign_in("pembaca", "bukan kata sandinya").await;
     assert_eq!(wrong.status, 401);
     assert!(wrong.text.contains("tidak cocok") && !wrong.text.contains("bukan kata sandinya"), "{wrong:?}");
@@ -111,7 +115,7 @@ async fn pages_are_restricted_by_role() {
             );
             let scripts =
                 [reply.text.contains("<script"), reply.header("content-security-policy").contains("script")];
-            assert_eq!(scripts, [path.ends_with("/baca"); 2], "{path}");
+            assert_eq!(scripts, [path.ends_with("/baca") || path.ends_with("/sahkan"); 2], "{path}");
             assert!(!reply.text.contains("style=\""), "{path}");
             assert!(reply.text.contains("lang=\"id\"") && reply.text.contains("<h1>"), "{path}");
         }

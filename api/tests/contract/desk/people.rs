@@ -23,7 +23,7 @@ async fn admin_manages_an_account_in_the_back_office() {
     let code = between(&made.text, "<p class=\"secret\"><code>", "<").to_owned();
     let again = admin.answer(&page, ("/meja/akun", "lingkup"), &fields).await;
     assert_eq!(again.status, 200, "the same form again is done once: {again:?}");
-    assert!(!again.text.contains("class=\"secret\"") && !again.text.contains(&code));
+    assert!(again.text.contains(&code), "a double click shows the same card: {again:?}");
 
     let mut witness = Browser::new(&world.officer);
     let fields = [("akun", "saksi-01"), ("kode", code.as_str()), ("baru", PASSWORD), ("ulang", PASSWORD)];
@@ -78,7 +78,8 @@ async fn sign_in_by_code_can_be_retried_after_a_lost_response() {
 async fn first_sign_in_spends_the_code_only_with_a_new_password() {
     let world = World::new().await;
     let (_, code) = crate::sessions::new_account(&world, "certifier", "31").await;
-    let (mut browser, page) = (Browser::new(&world.officer), "/meja/masuk?ke=/meja/sahkan");
+    let (mut browser, page) =
+        (Browser::new(&world.officer), "/meja/masuk?ke=%2Fmeja%2Fsahkan%3Fwilayah%3D31");
     // Other people's failures block the address.
     for number in 0..api_contract::limits::AddressLimits::default().failures {
         let wrong = serde_json::json!({"username": format!("lain-{number}"), "code": "0000-0000-0000-0000"});
@@ -96,7 +97,7 @@ async fn first_sign_in_spends_the_code_only_with_a_new_password() {
     }
     world.node.clock_ms.fetch_add(11 * 60_000, Ordering::Relaxed);
     let reply = browser.fill(page, (page, "sandi"), &[("akun", "baru"), ("sandi", PASSWORD)]).await;
-    assert_eq!(reply.header("location"), "/meja/sahkan", "{reply:?}");
+    assert_eq!(reply.header("location"), "/meja/sahkan?wilayah=31", "{reply:?}");
     assert!(browser.get("/meja/").await.text.contains(">Sandi</a>"));
     world.node.clock_ms.fetch_add(7 * 24 * 3_600_000, Ordering::Relaxed);
     assert_eq!(browser.get("/meja/").await.header("location"), "/meja/masuk");
@@ -170,6 +171,19 @@ async fn sent(browser: &mut Browser<'_>, body: Vec<u8>) -> Reply {
 pub(super) async fn uploaded(browser: &mut Browser<'_>, kind: &str, content: &str) -> Reply {
     let page = browser.get("/meja/perawatan").await;
     sent(browser, filled(&page, kind, content)).await
+}
+
+#[tokio::test]
+async fn account_upload_with_an_unknown_place_stores_nothing() {
+    let world = World::new().await;
+    let mut admin = signed_in(&world, "admin").await;
+    let list = "username,role,scope\nkpps-1,officer,3175091001087\nkpps-2,officer,3175091001044\n";
+    let reply = uploaded(&mut admin, "akun", list).await;
+    assert!(
+        reply.status == 400 && reply.text.contains("Baris 3: tidak ada wilayah atau TPS 3175091001044"),
+        "{reply:?}"
+    );
+    assert_eq!(admin.get("/meja/akun/kpps-1").await.status, 404);
 }
 
 #[tokio::test]

@@ -41,7 +41,13 @@ impl AdminClient<'_> {
     /// Creates an account with nationwide scope and returns its one-time code.
     pub(super) async fn create(&self, username: &str, role: &str) -> Option<String> {
         let word = str::to_owned;
-        let body = NewAccountBody { username: word(username), role: word(role), scope: word("0") };
+        let body = NewAccountBody {
+            username: word(username),
+            role: word(role),
+            scope: word("0"),
+            holder: None,
+            phone: None,
+        };
         let call = Call::new(Method::POST, "/api/v1/accounts").with_json(&body).ok()?;
         let line = content(ADMIN, "account_created", username, &defined(role));
         match self.issue_code(call, line).await? {

@@ -77,6 +77,8 @@ fn officer_account(scope: &str) -> AccountEntry {
         scope: scope.to_owned(),
         reset: None,
         active: None,
+        holder: None,
+        phone: None,
     }
 }
 

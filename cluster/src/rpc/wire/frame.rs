@@ -89,6 +89,9 @@ kinds! {
     /// Asks for the receiver's copy of the secret that the nodes share.
     SecretRequest = 41,
     SecretResponse = 42,
+    /// Asks how ready the receiver is for an election.
+    ReportRequest = 43,
+    ReportResponse = 44,
 }
 
 /// Encodes and decodes the frames of one kind, whose body is a `T`.

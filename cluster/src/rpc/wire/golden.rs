@@ -233,6 +233,8 @@ fn check_queries(golden: &mut Golden) {
     golden.check("secret-request", &query::SECRET_REQUEST, &());
     golden.check("secret-response", &query::SECRET_RESPONSE, &Some(Bytes::from_static(b"{}")));
     golden.check("secret-response-none", &query::SECRET_RESPONSE, &None);
+    golden.check("report-request", &query::REPORT_REQUEST, &());
+    golden.check("report-response", &query::REPORT_RESPONSE, &Some(Bytes::from_static(b"{}")));
 }
 
 fn check_forwarding(golden: &mut Golden) {

@@ -16,6 +16,8 @@ pub(crate) const HELLO_RESPONSE: Codec<Hello> = Codec::new(Kind::HelloResponse);
 pub(crate) const FENCED: Codec<u64> = Codec::new(Kind::Fenced);
 pub(crate) const SECRET_REQUEST: Codec<()> = Codec::new(Kind::SecretRequest);
 pub(crate) const SECRET_RESPONSE: Codec<Option<Bytes>> = Codec::new(Kind::SecretResponse);
+pub(crate) const REPORT_REQUEST: Codec<()> = Codec::new(Kind::ReportRequest);
+pub(crate) const REPORT_RESPONSE: Codec<Option<Bytes>> = Codec::new(Kind::ReportResponse);
 pub(crate) const READ_INDEX_REQUEST: Codec<()> = Codec::new(Kind::ReadIndexRequest);
 /// A flag that is true if the peer is the leader, followed by the read index. This is not an `Option`, because the
 /// index is sent even if the flag is false.

@@ -21,7 +21,7 @@ pub async fn follow(amender: &Amender<'_>, from: &str) -> Result<Vec<Change>, Fa
         let page = amender.client.get::<Accounts>(&format!("/api/v1/accounts?limit=1000{next}")).await?.value;
         for account in page.accounts.iter().filter(|account| account.scope.starts_with(from)) {
             let Some(scope) = successor(amender, &account.scope).await? else { continue };
-            let patch = AccountPatch { role: None, scope: Some(scope.clone()), active: None };
+            let patch = AccountPatch { scope: Some(scope.clone()), ..AccountPatch::default() };
             let call = Call::new(Method::PATCH, format!("/api/v1/accounts/{}", account.username));
             let call = call
                 .with_json(&patch)

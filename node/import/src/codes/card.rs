@@ -99,7 +99,7 @@ mod tests {
 
     fn card(role: Role, url: &str) -> Card {
         let scope = Scope::parse("3175091001087").expect("a scope");
-        let row = AccountRow { username: "a.1".to_owned(), password: None, role, scope, active: None };
+        let row = AccountRow::new("a.1", role, scope);
         Card::of(&row, "ABCD-EFGH", url, &PlaceNames::new(), "saksi")
     }
 

@@ -152,7 +152,7 @@ mod tests {
 
     fn row(username: &str, scope: &str) -> AccountRow {
         let scope = Scope::parse(scope).expect("a scope");
-        AccountRow { username: username.to_owned(), password: None, role: Role::Officer, scope, active: None }
+        AccountRow::new(username, Role::Officer, scope)
     }
 
     #[test]

@@ -17,4 +17,4 @@ pub use area::Area;
 pub use ballot::{ballot_shape, read_ballot};
 pub use staff::accounts;
 pub use station_columns::stations_shape;
-pub use stations::{District, StationList};
+pub use stations::StationList;

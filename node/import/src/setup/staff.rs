@@ -16,12 +16,8 @@ const AREA: [(&str, Role); 3] =
 /// One officer for each station, and the back office's roles for each district and for the area. A name ends in the
 /// code of its scope.
 pub fn accounts(area: RegionCode, stations: &[StationCode]) -> Vec<AccountRow> {
-    let account = |(prefix, role): (&str, Role), scope: Scope| AccountRow {
-        username: format!("{prefix}-{scope}"),
-        password: None,
-        role,
-        scope,
-        active: None,
+    let account = |(prefix, role): (&str, Role), scope: Scope| {
+        AccountRow::new(&format!("{prefix}-{scope}"), role, scope)
     };
     let mut rows: Vec<AccountRow> = AREA.map(|post| account(post, Scope::Region(area))).into();
     let districts: BTreeSet<RegionCode> =

@@ -4,11 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api_loading::commands::District;
 use api_loading::register::Register;
 use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use node_setup::text;
-use serde::Serialize;
 use table::{Cause, Fault, Position};
 use tally::region::{Level, RegionCode, StationCode};
 
@@ -39,16 +39,6 @@ pub struct StationList {
     pub notes: Vec<String>,
     /// What may be wrong, although the list can be stored.
     pub warnings: Vec<String>,
-}
-
-/// The part of a list that lies in one district.
-#[derive(Debug, Eq, PartialEq, Serialize)]
-pub struct District {
-    pub code: String,
-    pub name: String,
-    pub villages: usize,
-    pub stations: usize,
-    pub voters: u64,
 }
 
 impl StationList {

@@ -153,13 +153,18 @@ pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
         }
         Verb::Add { one, role, scope } => {
             let (username, role, scope) = (one.account.clone(), role.clone(), scope.clone());
-            let body = NewAccountBody { username, role, scope };
+            let body = NewAccountBody { username, role, scope, ..NewAccountBody::default() };
             let client = one.client()?;
             let issued = async { Ok(client.post("/api/v1/accounts", &body, None).await?.value) };
             block_on(print_code(output, &client, issued))
         }
         Verb::Change { one, role, scope, active } => {
-            let body = AccountPatch { role: role.clone(), scope: scope.clone(), active: *active };
+            let body = AccountPatch {
+                role: role.clone(),
+                scope: scope.clone(),
+                active: *active,
+                ..AccountPatch::default()
+            };
             let client = one.client()?;
             let call = one.call(Method::PATCH, "").with_json(&body).map_err(CallError::from)?;
             let account: AccountEntry = block_on(change(&client, call))?;

@@ -1,6 +1,6 @@
 //! Lines of the audit log.
 
-use tally::audit::{AccountChange, Actor, AuditEvent, AuditRecord, Observation};
+use tally::audit::{AccountChange, Actor, AuditEvent, AuditRecord, Observation, ObservedRequest};
 
 use super::amendments::{SubjectV1, ValueChangeV1};
 use super::rows::StorageV1;
@@ -29,6 +29,10 @@ record! {
 
 record! {
     ObservationV1 for Observation { sighting: u8, username: String, address: [u8; 16], count: u32 }
+}
+
+record! {
+    ObservedRequestV1 for ObservedRequest { observation: ObservationV1, request: String }
 }
 
 choice! {
@@ -68,6 +72,8 @@ choice! {
         26 => TextReleased { contest: String, station: u64, number: u32 },
         27 => TextWithdrawn { contest: String, station: u64, number: u32, sha256: [u8; 32], reason: String },
         28 => AttachmentWithdrawn { contest: String, station: u64, attachment: [u8; 32], reason: String },
+        29 => ContactChanged { username: String },
+        30 => RequestObserved(observed: ObservedRequestV1),
     }
 }
 

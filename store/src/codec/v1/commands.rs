@@ -4,10 +4,11 @@ use tally::command::{
     AccountDefinition, Command, FormStep, Header, Item, NewCredential, Principal, Proof, Proposal,
     RegionDefinition, RequestIdentity, StationDefinition,
 };
+use tally::contact::ContactChange;
 use tally::sites::SitesChange;
 
 use super::amendments::AmendmentV1;
-use super::audit::ObservationV1;
+use super::audit::{ObservationV1, ObservedRequestV1};
 use super::complaints::NewComplaintV1;
 use super::form::{FormV1, SubmissionV1};
 use super::log::LogCommandV1;
@@ -27,6 +28,8 @@ choice! {
         // Available from feature level 10 on.
         6 => Import { account: u64, session: [u8; 16], import: [u8; 8] },
         7 => Resend { account: u64, session: [u8; 16] },
+        // Available from feature level 11 on.
+        8 => Shown { account: u64, session: [u8; 16], index: u64 },
     }
 }
 
@@ -145,8 +148,14 @@ choice! {
         // Available from feature level 11 on.
         39 => ExpectFollower { name: String, is_expected: bool },
         42 => WithdrawAttachment { attachment: [u8; 32], reason: String },
+        43 => DefineAccountsWithContacts { accounts: Vec<AccountDefinitionV1>, contacts: Vec<ContactChangeV1> },
+        44 => ObserveRequests(seen: Vec<ObservedRequestV1>),
     }
     nested OnForm { contest: String, station: u64; step: FormStepV1 }
+}
+
+record! {
+    ContactChangeV1 for ContactChange { holder: Option<String>, phone: Option<String> }
 }
 
 record! {

@@ -25,7 +25,7 @@ pub(super) use organiser::{OrganiserV1, ProfileV1};
 pub(super) use outcomes::{AnswersV1, RequestRecordV1};
 pub(super) use phases::{ContestStatusV2, PastRegionV1, PastStationV1, PhasesV1, RemovedFormV1};
 pub(super) use rows::{
-    AccountV1, AggregateV1, ChangeV1, ContestV1, EarlierResultV1, EpochV1, EventV1, FollowersV1,
+    AccountV1, AggregateV1, ChangeV1, ContactV1, ContestV1, EarlierResultV1, EpochV1, EventV1, FollowersV1,
     ImportMarkV1, LedgerV1, NeighbourhoodV1, NodeReleaseV1, QueuedRequestV1, RegionV1, ResentCountsV1,
     SeatPlanV1, SessionV1, SitesV1, SmsKeyV1, StationV1, StorageChoiceV1, TallyV1,
 };

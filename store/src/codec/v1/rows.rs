@@ -2,6 +2,7 @@
 
 use tally::account::{Account, ActivationCode, CodeUse, SecondFactor, Session};
 use tally::aggregate::{Aggregate, Totals};
+use tally::contact::Contact;
 use tally::contest::{Contest, ContestOption, Exemption};
 use tally::earlier::{Contestant, EarlierResult};
 use tally::epoch::{EpochRecord, ResentCounts};
@@ -309,4 +310,8 @@ record! {
 
 record! {
     FollowersV1 for Followers { names: Vec<String> }
+}
+
+record! {
+    ContactV1 for Contact { holder: String, phone: String }
 }

@@ -9,6 +9,7 @@ use alloc::string::String;
 use crate::account::{Account, ActivationCode, CODE_EXPIRY_LEVEL, Role, username_allowed};
 use crate::audit::{AccountChange, AuditEvent};
 use crate::command::{AccountDefinition, NewCredential};
+use crate::contact::{Contact, ContactChange};
 use crate::ids::{AccountId, LogTime};
 use crate::outcome::DefinitionProblem;
 use crate::row::{Row, RowKey};
@@ -26,6 +27,7 @@ pub(super) fn decide(
     caller: &Caller<'_>,
     draft: &mut Draft,
     definitions: &[AccountDefinition],
+    contacts: &[ContactChange],
 ) -> CommandResult {
     for definition in definitions {
         caller.governs(definition.role, definition.scope)?;
@@ -34,8 +36,13 @@ pub(super) fn decide(
     let super_admins = draft.ledger.super_admins;
     let mut accounts: BTreeMap<&str, Account> = BTreeMap::new();
     let mut count = Count::default();
-    for (position, definition) in with_positions(definitions) {
-        if !username_allowed(&definition.username) || !credential_allowed(&definition.credential) {
+    let kept = ContactChange::KEEP;
+    let contacts = contacts.iter().chain(core::iter::repeat(&kept));
+    for ((position, definition), contact) in with_positions(definitions).zip(contacts) {
+        if !username_allowed(&definition.username)
+            || !credential_allowed(&definition.credential)
+            || !contact.is_valid()
+        {
             return Err(malformed(position));
         }
         let before = match accounts.get(definition.username.as_str()) {
@@ -50,15 +57,19 @@ pub(super) fn decide(
             None if definition.credential == NewCredential::Kept => return Err(malformed(position)),
             None => created(draft, definition, case.now)?,
         };
+        let has_new_contact = change_contact(case, draft, before.as_ref(), &after, contact)?;
         match &before {
             None => count.created(),
-            Some(before) if *before == after => count.unchanged(),
+            Some(before) if *before == after && !has_new_contact => count.unchanged(),
             Some(_) => count.changed(),
         }
         count_super_admins(draft, before.as_ref(), &after)?;
         if before.as_ref() != Some(&after) {
             draft.note(AuditEvent::AccountDefined(change(before.as_ref(), &after)));
             accounts.insert(&definition.username, after);
+        }
+        if has_new_contact {
+            draft.note(AuditEvent::ContactChanged { username: definition.username.clone() });
         }
     }
     if super_admins > 0 && draft.ledger.super_admins == 0 {
@@ -69,6 +80,31 @@ pub(super) fn decide(
         draft.put(RowKey::Account(account.id), Row::Account(account));
     }
     Ok(count.outcome())
+}
+
+/// Stores the account's contact under its new scope. Returns whether a value has changed.
+fn change_contact(
+    case: &Case<'_>,
+    draft: &mut Draft,
+    before: Option<&Account>,
+    after: &Account,
+    change: &ContactChange,
+) -> Result<bool, Stop> {
+    let scope = before.map_or(after.scope, |before| before.scope);
+    if *change == ContactChange::KEEP && scope == after.scope {
+        return Ok(false);
+    }
+    let stored = draft.rows(case).contact(scope, after.id)?.cloned();
+    if stored.is_some() {
+        draft.delete(RowKey::Contact(scope, after.id));
+    }
+    let stored = stored.unwrap_or_default();
+    let contact = change.applied_to(&stored);
+    let is_changed = contact != stored;
+    if contact != Contact::default() {
+        draft.put(RowKey::Contact(after.scope, after.id), Row::Contact(contact));
+    }
+    Ok(is_changed)
 }
 
 fn credential_allowed(credential: &NewCredential) -> bool {

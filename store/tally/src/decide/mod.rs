@@ -59,7 +59,7 @@ mod withdraw_attachment;
 
 use crate::account::{Role, SMS_KEY_LEVEL, SMS_LEVEL};
 use crate::amendment::AMENDMENTS_LEVEL;
-use crate::command::{Command, Header, Item, Principal, log_time};
+use crate::command::{Command, Header, Item, Principal, SHOWN_LEVEL, log_time};
 use crate::epoch::RESEND_LEVEL;
 use crate::log::LOG_LEVEL;
 use crate::outcome::{Answer, Outcome, Refusal};
@@ -147,14 +147,16 @@ pub fn refusal_at_level(level: u32, header: &Header, command: &Command) -> Optio
     let is_unknown = level < level_required(command)
         || (level < SMS_LEVEL && needs_sms(header, command))
         || (level < IMPORT_LEVEL && header.principal.import().is_some())
-        || (level < RESEND_LEVEL && header.principal.resends());
+        || (level < RESEND_LEVEL && header.principal.resends())
+        || (level < SHOWN_LEVEL && header.principal.shown_index().is_some());
     is_unknown.then_some(Answer { outcome: Outcome::Refused(Refusal::LevelTooLow { level }), replay: false })
 }
 
 fn changed_master_data(command: &Command, outcome: &Outcome) -> bool {
     let Outcome::Defined { created, changed, unchanged } = *outcome else { return false };
     // Finishing a rehearsal changes master data, but reports zero for `created`, `changed` and `unchanged`.
-    (created > 0 || changed > 0 || unchanged == 0) && !matches!(command, Command::DefineAccounts(_))
+    (created > 0 || changed > 0 || unchanged == 0)
+        && !matches!(command, Command::DefineAccounts(_) | Command::DefineAccountsWithContacts { .. })
 }
 
 /// The lowest feature level that accepts a command. A cluster that is not founded yet is at level 0.
@@ -186,6 +188,8 @@ const fn level_required(command: &Command) -> u32 {
         Command::SetSites(_) => crate::sites::SITES_LEVEL,
         Command::ExpectFollower { .. } => crate::followers::FOLLOWERS_LEVEL,
         Command::DefineOrganiser(_) | Command::DefineProfiles { .. } => crate::organiser::ORGANISER_LEVEL,
+        Command::DefineAccountsWithContacts { .. } => crate::contact::CONTACT_LEVEL,
+        Command::ObserveRequests(_) => crate::audit::REQUESTS_LEVEL,
         Command::WithdrawAttachment { .. } => crate::attachment::WITHDRAWAL_LEVEL,
         Command::OnForm { step, .. } => form_step::level_required(step),
     }
@@ -221,7 +225,10 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
         Command::Amend { amendment, reason } => {
             amend::decide(Edit { reason: Some(reason), ..edit }, draft, amendment)
         }
-        Command::DefineAccounts(accounts) => define_accounts::decide(case, &caller, draft, accounts),
+        Command::DefineAccounts(accounts) => define_accounts::decide(case, &caller, draft, accounts, &[]),
+        Command::DefineAccountsWithContacts { accounts, contacts } => {
+            define_accounts::decide(case, &caller, draft, accounts, contacts)
+        }
         Command::OpenSession {
             session,
             account,
@@ -263,7 +270,10 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
         Command::DefineProfiles { contest, profiles } => {
             define_profiles::decide(case, &caller, draft, *contest, profiles)
         }
-        Command::Observe(seen) => observe::decide(&caller, draft, seen),
+        Command::Observe(seen) => observe::decide(&caller, draft, &seen.iter().map(|one| (one, ""))),
+        Command::ObserveRequests(seen) => {
+            observe::decide(&caller, draft, &seen.iter().map(|one| (&one.observation, one.request.as_str())))
+        }
         Command::NoteStart { node, release } => note_start::decide(case, &caller, draft, *node, release),
         Command::WithdrawAttachment { attachment, reason } => {
             withdraw_attachment::decide(case, &caller, draft, *attachment, reason)

@@ -160,6 +160,8 @@ impl<'a> Rows<'a> {
         session(id: SessionId) -> Session = Session, RowKey::Session(id);
         node(id: NodeId) -> NodeRelease = Node, RowKey::Node(id);
         attachment(id: AttachmentId) -> Change = Attachment, RowKey::Attachment(id);
+        contact(scope: crate::account::Scope, id: AccountId) -> crate::contact::Contact
+            = Contact, RowKey::Contact(scope, id);
         withdrawn(id: AttachmentId) -> Change = Withdrawn, RowKey::Withdrawn(id);
         request(account: AccountId, key: RequestKey) -> RequestRecord = Request, RowKey::Request(account, key);
         queued_request(sequence: u64) -> QueuedRequest = RequestQueue, RowKey::RequestQueue(sequence);

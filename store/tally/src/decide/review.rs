@@ -20,7 +20,9 @@ use super::acceptance::{Acceptance, accept_reading, check_reading};
 use super::draft::{Case, Draft};
 use super::error::CommandResult;
 use super::rights::Caller;
-use super::tallying::{Remarks, StateChange, Target, TargetRevision, current, find, invalid_state, restate};
+use super::tallying::{
+    Remarks, StateChange, Target, TargetRevision, current_paper, find, invalid_state, restate,
+};
 
 /// From this feature level on, a reviewer can read each revision only once, whatever the result.
 const READ_ONCE_LEVEL: u32 = 2;
@@ -64,7 +66,7 @@ pub(super) fn decide(
 ) -> CommandResult {
     let found = find(case, seen.target)?;
     let by = caller.station_step(Role::reviews, seen.target.station)?;
-    let before = current(case, seen)?;
+    let before = current_paper(case, seen)?;
     if before.state == TallyState::Certified {
         return Err(invalid_state(before));
     }

@@ -34,7 +34,8 @@ pub(super) fn authenticate<'a>(case: &Case<'a>, command: &Command) -> Result<Cal
         Principal::Public => return Ok(Caller::Public),
         Principal::Session { account, session }
         | Principal::Import { account, session, .. }
-        | Principal::Resend { account, session } => (account, session),
+        | Principal::Resend { account, session }
+        | Principal::Shown { account, session, .. } => (account, session),
         Principal::Sms { account, sessions_after } => {
             let is_valid = |account: &&Account| account.active && account.sessions_after == sessions_after;
             let account = case.rows.account(account)?.filter(is_valid).ok_or(Refusal::Unauthenticated)?;

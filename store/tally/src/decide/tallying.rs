@@ -70,11 +70,30 @@ pub(super) fn find_including_closed<'a>(case: &Case<'a>, target: Target) -> Resu
 /// The current form, if it is still the one that the caller saw (R04).
 pub(super) fn current<'a>(case: &Case<'a>, seen: TargetRevision) -> Result<&'a Tally, Stop> {
     let tally = case.rows.tally(seen.target.contest, seen.target.station)?;
+    unchanged(case, seen, tally, tally.map_or(0, |tally| tally.index))
+}
+
+/// Like [`current`], for a step that depends on the paper alone. A reading or a hold leaves that as it is.
+pub(super) fn current_paper<'a>(case: &Case<'a>, seen: TargetRevision) -> Result<&'a Tally, Stop> {
+    let Target { contest, station } = seen.target;
+    let report = case.header.principal.shown_index().map(|_| case.rows.event(contest, station, 1));
+    let reported_index = report.transpose()?.flatten().map_or(0, |report| report.index);
+    unchanged(case, seen, case.rows.tally(contest, station)?, reported_index)
+}
+
+/// `changed_index` is the log index of the last change that matters.
+fn unchanged<'a>(
+    case: &Case<'_>,
+    seen: TargetRevision,
+    tally: Option<&'a Tally>,
+    changed_index: u64,
+) -> Result<&'a Tally, Stop> {
     let stale = Refusal::StaleRevision {
         current_revision: tally.map_or(0, |tally| tally.revision),
         digest: tally.map(|tally| tally.digest),
     };
-    tally.filter(|tally| tally.revision == seen.revision).ok_or(Stop::Refused(stale))
+    let is_shown = case.header.principal.shown_index().is_none_or(|shown| changed_index <= shown);
+    tally.filter(|tally| tally.revision == seen.revision && is_shown).ok_or(Stop::Refused(stale))
 }
 
 /// The station's form and its last event, if an undo took that form out of the count.

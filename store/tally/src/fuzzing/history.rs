@@ -8,8 +8,10 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use crate::amendment::Amendment;
+use crate::audit::REQUESTS_LEVEL;
 use crate::command::{Command, FormStep, Item, Proposal};
 use crate::complaint::{ComplaintVerdict, TEXTS_LEVEL};
+use crate::contact::CONTACT_LEVEL;
 use crate::contest::Contest;
 use crate::earlier::{Contestant, EarlierResult};
 use crate::flag::RuleSet;
@@ -76,9 +78,17 @@ impl Recorder {
         }
         if level >= TEXTS_LEVEL
             && (0xb8..0xc0).contains(&choice)
-            && let Some(command) = steps::takedown(script, &self.world)
+            && let Some((principal, command)) = steps::takedown(script, &self.world)
         {
-            self.entry(sample::ADMIN, [item(command)].into());
+            self.entry(principal, [item(command)].into());
+            return Some(());
+        }
+        if level >= CONTACT_LEVEL && (0xb4..0xb8).contains(&choice) {
+            self.entry(sample::ADMIN, [item(steps::contact(script)?)].into());
+            return Some(());
+        }
+        if level >= REQUESTS_LEVEL && choice == 0xb3 {
+            self.entry(Principal::System, [item(steps::denial(script)?)].into());
             return Some(());
         }
         if level >= PHASES_LEVEL && (0xc0..0xd0).contains(&choice) {

@@ -7,11 +7,12 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use crate::account::{Role, Scope, SecondFactor};
-use crate::audit::{Observation, RejectionKind};
+use crate::audit::{Observation, ObservedRequest, RejectionKind};
 use crate::command::{
     AccountDefinition, Command, FormStep, NewCredential, Proof, RegionDefinition, RequestIdentity,
 };
 use crate::complaint::{ComplaintKind, ComplaintVerdict, NewComplaint};
+use crate::contact::ContactChange;
 use crate::flag::RuleSet;
 use crate::form::Field;
 use crate::ids::{AccountId, AttachmentId, Fingerprint, LogTime, NodeId, RequestKey, SessionId};
@@ -156,20 +157,33 @@ fn touch_or_complaint(script: &mut Script<'_>, world: &World) -> Option<Command>
     Some(FormStep::AnswerComplaint { number, verdict, text }.on(contest, station))
 }
 
-/// A release or withdrawal of something that is stored; `None` if there is nothing.
-pub(super) fn takedown(script: &mut Script<'_>, world: &World) -> Option<Command> {
+/// A complaint about a stored form, or a release or withdrawal of something that is stored; `None` if there is nothing.
+pub(super) fn takedown(script: &mut Script<'_>, world: &World) -> Option<(Principal, Command)> {
     let choice = script.byte()?;
     let reason = || String::from("data pribadi");
     let mut commands = Vec::new();
     for key in world.model.rows().keys() {
-        if let RowKey::Complaint(contest, station, number) = *key {
-            commands.push(FormStep::ReleaseText { number }.on(contest, station));
-            commands.push(FormStep::WithdrawText { number, reason: reason() }.on(contest, station));
+        if let RowKey::Tally(contest, station) = *key {
+            let kind = script.choose(&ComplaintKind::ALL)?;
+            let complaint = NewComplaint { kind, field: None, read: None, text: reason() };
+            let step = FormStep::Complain { revision: world.revision(station), complaint };
+            commands.push((Principal::Public, step.on(contest, station)));
+        } else if let RowKey::Complaint(contest, station, number) = *key {
+            let steps =
+                [FormStep::ReleaseText { number }, FormStep::WithdrawText { number, reason: reason() }];
+            commands.extend(steps.map(|step| (sample::ADMIN, step.on(contest, station))));
         } else if let RowKey::Attachment(attachment) | RowKey::Withdrawn(attachment) = *key {
-            commands.push(Command::WithdrawAttachment { attachment, reason: reason() });
+            commands.push((sample::ADMIN, Command::WithdrawAttachment { attachment, reason: reason() }));
         }
     }
     commands.into_iter().cycle().nth(choice.into())
+}
+
+/// The definition of an account with its holder.
+pub(super) fn contact(script: &mut Script<'_>) -> Option<Command> {
+    let holder = script.choose(&[None, Some(""), Some("Siti")])?.map(String::from);
+    let phone = script.choose(&[None, Some(""), Some("081234567890"), Some("0812")])?.map(String::from);
+    Some(Command::define_accounts([(account(script)?, ContactChange { holder, phone })]))
 }
 
 /// Generates a second reading of a form. It is often a copy of the stored form, because random numbers would almost
@@ -269,4 +283,11 @@ fn own_credential(script: &mut Script<'_>) -> Option<Command> {
             last_step: u64::from(script.byte()?),
         })),
     })
+}
+
+pub(super) fn denial(script: &mut Script<'_>) -> Option<Command> {
+    let (sighting, username) = (RejectionKind::Denied, String::from("siapa"));
+    let observation = Observation { sighting, username, address: [script.byte()?; 16], count: 1 };
+    let request = String::from(script.choose(&["", "GET /api/v1/audit"])?);
+    Some(Command::ObserveRequests(Vec::from([ObservedRequest { observation, request }])))
 }

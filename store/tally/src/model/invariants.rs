@@ -213,6 +213,12 @@ impl<'a, S: Source> Check<'a, S> {
             (RowKey::Change(..), Row::Change(change)) => self.change(*change),
             (RowKey::Log, Row::Log(_)) => self.require(self.log.agrees(), Violation::Log),
             (RowKey::Account(id), Row::Account(account)) => self.account(*id, account),
+            (RowKey::Contact(scope, id), Row::Contact(_)) => {
+                let account = self.rows.row(&RowKey::Account(*id));
+                let owned =
+                    matches!(account.as_deref(), Some(Row::Account(account)) if account.scope == *scope);
+                self.require(owned, Violation::Account(*id));
+            }
             (RowKey::Username(name), Row::Username(id)) => self.username(name, *id),
             (RowKey::Session(id), Row::Session(session)) => {
                 let owned = self.has(&RowKey::Account(session.account));

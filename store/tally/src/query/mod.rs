@@ -15,10 +15,11 @@ use core::ops::ControlFlow;
 pub use self::audit::AuditPosition;
 pub use self::changes::{ChangeEntry, ChangePage};
 pub use self::complaints::{ComplaintPosition, OpenComplaints};
-use crate::account::{Account, Session};
+use crate::account::{Account, Scope, Session};
 use crate::aggregate::Aggregate;
 use crate::audit::AuditRecord;
 use crate::complaint::{Complaint, Complaints};
+use crate::contact::Contact;
 use crate::contest::Contest;
 use crate::election::Catalog;
 use crate::epoch::{EpochRecord, ResentCounts};
@@ -305,6 +306,26 @@ pub trait StateQueries {
             _ => None,
         })?;
         ids.into_iter().filter_map(|id| self.account(id).transpose()).collect()
+    }
+
+    /// The name and phone number of an account's holder; empty if they are unknown.
+    fn contact(&self, account: &Account) -> Result<Contact, Self::Error> {
+        Ok(of_kind!(self.row(&RowKey::Contact(account.scope, account.id))?, Contact).unwrap_or_default())
+    }
+
+    /// At most `limit` contacts that `is_wanted` selects, among those of the scopes from `first` to `last`.
+    fn contacts(
+        &self,
+        (first, last): (Scope, Scope),
+        limit: usize,
+        is_wanted: &dyn Fn(&Contact) -> bool,
+    ) -> Result<Vec<(AccountId, Contact)>, Self::Error> {
+        let (first, last) =
+            (RowKey::Contact(first, AccountId(0)), RowKey::Contact(last, AccountId(u64::MAX)));
+        collect(self, &first, &last, limit, |key, row| match (key, row) {
+            (RowKey::Contact(_, id), Row::Contact(contact)) if is_wanted(&contact) => Some((id, contact)),
+            _ => None,
+        })
     }
 
     /// At most `limit` sessions, sorted by identifier, starting after `after`.

@@ -4,6 +4,7 @@
 mod accounts;
 mod amendments;
 mod complaints;
+mod contacts;
 mod earlier;
 pub(crate) mod fixtures;
 mod forms;
@@ -19,6 +20,7 @@ mod requests;
 mod resends;
 mod rights;
 mod sessions;
+mod shown;
 mod sites;
 mod sms;
 mod spares;

@@ -7,6 +7,8 @@ use crate::conditions::Kind;
 use crate::dto::readiness::{Coverage, Shortfall};
 use crate::dto::text::grouped;
 
+const LOAD_ON_PAGE: &str = "unggah berkas calon dan TPS di halaman Muat pemilihan";
+
 fn number(count: u64, language: Language) -> String {
     if language == Language::English { grouped(count).replace('.', ",") } else { grouped(count) }
 }
@@ -38,19 +40,25 @@ fn counted(evidence: &Evidence<'_>, judge: impl FnOnce(&Coverage) -> Finding) ->
 pub(super) fn contests(evidence: &Evidence<'_>) -> Finding {
     let (language, contests) = (evidence.language, evidence.newest.contests);
     if contests == 0 {
-        let text = text!(
+        let command = text!(
             language,
-            "belum ada pemilihan; muat calon dan TPS dengan `rakit setup`",
-            "there is no contest; load candidates and stations with `rakit setup`"
+            "muat calon dan TPS dengan `rakit setup`",
+            "load candidates and stations with `rakit setup`"
         );
-        return (State::Failed, text);
+        let remedy = evidence.remedy(LOAD_ON_PAGE, command);
+        return (
+            State::Failed,
+            text!(language, "belum ada pemilihan; {remedy}", "there is no contest; {remedy}"),
+        );
     }
     counted(evidence, |coverage| {
         if coverage.stations == 0 {
+            let command = text!(language, "muat dengan `rakit setup`", "load them with `rakit setup`");
+            let remedy = evidence.remedy(LOAD_ON_PAGE, command);
             let text = text!(
                 language,
-                "belum ada TPS di wilayah pemilihan; muat dengan `rakit setup`",
-                "no contest has a station; load them with `rakit setup`"
+                "belum ada TPS di wilayah pemilihan; {remedy}",
+                "no contest has a station; {remedy}"
             );
             return (State::Failed, text);
         }
@@ -71,6 +79,12 @@ pub(super) fn accounts(evidence: &Evidence<'_>) -> Finding {
     counted(evidence, |Coverage { stations, without_account, .. }| {
         let (all, count) = (number(*stations, language), number(without_account.count, language));
         let examples = examples(without_account);
+        let command = text!(
+            language,
+            "buat dengan `rakit setup` atau `rakit import accounts BERKAS --codes DIR`",
+            "make them with `rakit setup` or `rakit import accounts FILE --codes DIR`"
+        );
+        let remedy = evidence.remedy("unduh kartunya di halaman Kartu", command);
         match (stations, without_account.count) {
             (0, _) => (State::Unchecked, text!(language, "muat TPS dahulu", "load the stations first")),
             (_, 0) => (
@@ -85,8 +99,8 @@ pub(super) fn accounts(evidence: &Evidence<'_>) -> Finding {
                 State::Failed,
                 text!(
                     language,
-                    "{count} dari {all} TPS belum punya akun petugas ({examples}); buat dengan `rakit setup` atau `rakit import accounts BERKAS --codes DIR`",
-                    "{count} of {all} stations have no officer's account ({examples}); make them with `rakit setup` or `rakit import accounts FILE --codes DIR`"
+                    "{count} dari {all} TPS belum punya akun petugas ({examples}); {remedy}",
+                    "{count} of {all} stations have no officer's account ({examples}); {remedy}"
                 ),
             ),
         }
@@ -100,10 +114,16 @@ pub(super) fn sign_ins(evidence: &Evidence<'_>) -> Finding {
         let mut warnings = Vec::new();
         if locked_out.count > 0 {
             let (count, examples) = (number(locked_out.count, language), examples(locked_out));
+            let command = text!(
+                language,
+                "beri kode baru dengan `rakit accounts reset NAMA`",
+                "give new codes with `rakit accounts reset NAME`"
+            );
+            let remedy = evidence.remedy("buka akunnya di halaman Akun, lalu tekan Beri kode baru", command);
             warnings.push(text!(
                 language,
-                "{count} akun tidak dapat masuk lagi karena kodenya sudah terpakai ({examples}); beri kode baru dengan `rakit accounts reset NAMA`",
-                "accounts that have used their code and cannot sign in again: {count} ({examples}); give new codes with `rakit accounts reset NAME`"
+                "{count} akun tidak dapat masuk lagi karena kodenya sudah terpakai atau kedaluwarsa ({examples}); {remedy}",
+                "accounts whose code is used or expired, and that cannot sign in again: {count} ({examples}); {remedy}"
             ));
         }
         if not_signed_in.count > 0 {
@@ -153,11 +173,19 @@ pub(super) fn rehearsal(evidence: &Evidence<'_>) -> Finding {
                 text!(language, "tidak ada latihan yang berjalan", "no rehearsal is running"),
             );
         }
-        let text = text!(
-            language,
-            "belum pernah ada latihan; mulai dengan `rakit rehearsal begin` sebelum formulir pertama",
-            "there has been no rehearsal; run `rakit rehearsal begin` before the first form"
-        );
+        let text = if evidence.is_for_clerk() {
+            text!(
+                language,
+                "belum pernah ada latihan; latihan mulai sendiri kalau pemilihan dimuat sebelum hari pemungutan suara",
+                "there has been no rehearsal; one begins when an election is loaded before its poll day"
+            )
+        } else {
+            text!(
+                language,
+                "belum pernah ada latihan; mulai dengan `rakit rehearsal begin` sebelum formulir pertama",
+                "there has been no rehearsal; run `rakit rehearsal begin` before the first form"
+            )
+        };
         (State::Warning, text)
     })
 }

@@ -109,6 +109,16 @@ impl Evidence<'_> {
         &self.newest.cluster
     }
 
+    /// Whether a clerk reads the check in the back office. Its texts then name that page, not a command.
+    pub(super) const fn is_for_clerk(&self) -> bool {
+        matches!(self.probe, Probe::Browser { .. })
+    }
+
+    /// The remedy for this reader. The back office is in Indonesian only.
+    pub(super) fn remedy(&self, in_back_office: &str, command: String) -> String {
+        if self.is_for_clerk() { in_back_office.to_owned() } else { command }
+    }
+
     /// The conditions that `is_meant` selects, as one text. `None` if there is none.
     pub(super) fn texts(&self, is_meant: impl Fn(&Condition) -> bool) -> Option<String> {
         let found = self.conditions.iter().filter(|one| is_meant(one));
@@ -126,10 +136,16 @@ impl Evidence<'_> {
         let members =
             self.cluster().nodes.iter().filter(|member| matters(member) && !has_answered(member.id));
         let nodes = members.map(|member| member.id.to_string()).collect::<Vec<_>>().join(", ");
+        let command = text!(
+            self.language,
+            "tanyakan semua simpul dengan `rakit ready`",
+            "ask all nodes with `rakit ready`"
+        );
+        let remedy = self.remedy("muat ulang halaman ini, dan hubungi teknisi kalau tetap begitu", command);
         let text = text!(
             self.language,
-            "belum ada jawaban dari simpul {nodes}; tanyakan semua simpul dengan `rakit ready`",
-            "there is no answer from node {nodes}; ask all nodes with `rakit ready`"
+            "belum ada jawaban dari simpul {nodes}; {remedy}",
+            "there is no answer from node {nodes}; {remedy}"
         );
         (!nodes.is_empty()).then_some((State::Unchecked, text))
     }

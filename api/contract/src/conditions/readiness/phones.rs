@@ -55,7 +55,15 @@ pub(super) fn address(evidence: &Evidence<'_>) -> Finding {
                 "a server answers at {url}; repair its certificate first"
             ),
         ),
-        (Probe::NotTried | Probe::Browser { .. }, None) => (
+        (Probe::Browser { .. }, None) => (
+            State::Unchecked,
+            text!(
+                language,
+                "{url} belum dicoba; buka halaman ini lewat alamat itu",
+                "{url} was not tried; open this page there"
+            ),
+        ),
+        (Probe::NotTried, None) => (
             State::Unchecked,
             text!(
                 language,
@@ -106,7 +114,15 @@ pub(super) fn certificate(evidence: &Evidence<'_>) -> Finding {
                 "valid, and of an authority that this machine trusts"
             ),
         ),
-        Probe::NotTried | Probe::Browser { .. } | Probe::Untrusted | Probe::Failed(_) => (
+        Probe::Browser { .. } => (
+            State::Unchecked,
+            text!(
+                language,
+                "buka {url} di HP: tidak boleh ada peringatan",
+                "open {url} on a phone: no warning may appear"
+            ),
+        ),
+        Probe::NotTried | Probe::Untrusted | Probe::Failed(_) => (
             State::Unchecked,
             text!(
                 language,

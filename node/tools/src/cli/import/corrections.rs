@@ -1,5 +1,6 @@
 //! The flags with which a command corrects stored contests.
 
+use api_loading::commands::Difference;
 use clap::Args;
 use node_import::contest_corrections::VotesFollow;
 use node_import::contest_plan::Corrections;
@@ -27,6 +28,19 @@ pub(in crate::cli) struct CorrectionFlags {
 }
 
 impl CorrectionFlags {
+    /// The flags that stand for a clerk's choice.
+    pub(in crate::cli) fn chosen(difference: Difference, reason: &str) -> Self {
+        let corrections = ![Difference::Refuse, Difference::NewVote].contains(&difference);
+        let by_name = (difference == Difference::VotesFollowName).then_some(VotesFollow::Name);
+        Self {
+            corrections,
+            reason: corrections.then(|| reason.to_owned()),
+            votes_follow: by_name
+                .or((difference == Difference::VotesFollowNumber).then_some(VotesFollow::Number)),
+            mistyped_day: difference == Difference::MistypedDay,
+        }
+    }
+
     /// `None` without `--corrections`.
     pub(in crate::cli) fn requested(&self) -> Option<Corrections<'_>> {
         let (votes_follow, is_day_mistyped) = (self.votes_follow, self.mistyped_day);

@@ -5,6 +5,7 @@
 use api_contract::dto::amendments::{AMENDMENTS_MAX, AmendmentEntry};
 use api_contract::dto::contests::Contest;
 use api_contract::dto::master::Defined;
+use api_loading::commands;
 use clap::Args;
 use indicatif::ProgressBar;
 use node_client::client::Client;
@@ -43,6 +44,17 @@ pub(super) struct Flags {
     new_vote: bool,
     #[command(flatten)]
     correction: CorrectionFlags,
+}
+
+impl Flags {
+    /// The flags that stand for a clerk's choices.
+    pub(super) fn chosen(upload: &commands::Election) -> Self {
+        Self {
+            coverage: upload.is_whole.map(|is_whole| if is_whole { Claim::Whole } else { Claim::Part }),
+            new_vote: upload.difference == commands::Difference::NewVote,
+            correction: CorrectionFlags::chosen(upload.difference, &upload.reason),
+        }
+    }
 }
 
 /// The date in Indonesia's easternmost zone, where each day begins first.

@@ -1,8 +1,10 @@
 //! Reads and checks the files of `rakit setup`. It needs no cluster.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use api_contract::dto::contests::Contest;
+use api_loading::commands;
 use clap::Args;
 use node_client::output::Output;
 use node_client::table_file::{TableFile, print_faults};
@@ -52,6 +54,53 @@ pub(super) struct Files {
     /// | Nama kolom dalam kedua berkas, dan kode untuk nama desa yang meragukan (TOML)
     #[arg(long, value_name = "FILE")]
     columns: Option<PathBuf>,
+    /// The files' contents, if a browser has sent them. The paths are then only their names in messages.
+    #[arg(skip)]
+    uploads: Option<BTreeMap<PathBuf, Vec<u8>>>,
+}
+
+impl Files {
+    pub(super) fn uploaded(upload: &commands::Election) -> Self {
+        let mut uploads = BTreeMap::new();
+        let mut named = |flag: &str, bytes: &Vec<u8>| {
+            uploads.insert(PathBuf::from(flag), bytes.clone());
+            PathBuf::from(flag)
+        };
+        Self {
+            region: upload.region.clone(),
+            candidates: named("--candidates", &upload.candidates),
+            governor: upload.governor.as_ref().map(|bytes| named("--governor", bytes)),
+            stations: named("--stations", &upload.stations),
+            sheets: upload.sheet.iter().cloned().collect(),
+            candidates_sheet: None,
+            columns: upload.columns.as_ref().map(|bytes| named("--columns", bytes)),
+            uploads: Some(uploads),
+        }
+    }
+
+    fn upload(&self, path: &Path) -> Option<&[u8]> {
+        Some(self.uploads.as_ref()?.get(path).map_or(&[], Vec::as_slice))
+    }
+
+    fn table(&self, path: &Path) -> Result<TableFile, Failure> {
+        self.upload(path).map_or_else(
+            || TableFile::open(path),
+            |bytes| TableFile::uploaded(&path.to_string_lossy(), bytes),
+        )
+    }
+
+    fn mapping(&self) -> Result<Mapping, Failure> {
+        let Some(path) = &self.columns else { return Ok(Mapping::default()) };
+        self.upload(path).map_or_else(|| Mapping::read(path), |bytes| Mapping::uploaded(path, bytes))
+    }
+
+    /// The failure that ends the command. A terminal gets the faults at once.
+    fn failure(&self, faults: impl Iterator<Item = Failure>) -> Failure {
+        if self.uploads.is_none() {
+            return print_faults(faults);
+        }
+        Failure::usage(faults.map(|fault| fault.text).collect::<Vec<_>>().join("\n"))
+    }
 }
 
 /// How a file was read.
@@ -81,15 +130,15 @@ pub(super) struct Election {
     pub(super) readings: Vec<Reading>,
 }
 
-/// Opens a table for `read`, and reports the sheets, columns and lines that are left out.
+/// Passes a table to `read`, and reports the sheets, columns and lines that are left out.
 fn read_table<T>(
-    path: &Path,
+    file: Result<TableFile, Failure>,
     sheets: &[String],
     shape: &Shape,
     output: &Output,
     read: impl FnOnce(&TableFile) -> Result<T, Failure>,
 ) -> Result<(T, Reading), Failure> {
-    let file = TableFile::open(path)?.with_sheets(sheets)?;
+    let file = file?.with_sheets(sheets)?;
     for note in file.notes(shape) {
         output.note(&note);
     }
@@ -105,21 +154,23 @@ fn read_table<T>(
 }
 
 impl Election {
-    /// Prints the faults of all files before it fails.
+    /// Finds the faults of all files before it fails.
     pub(super) fn read(
         files: &Files,
         poll_day: Option<jiff::civil::Date>,
         output: &Output,
     ) -> Result<Self, Failure> {
         let area = Area::find(&files.region)?;
-        let mapping = files.columns.as_deref().map(Mapping::read).transpose()?.unwrap_or_default();
+        let mapping = files.mapping()?;
         let (ballot_shape, stations_shape) = (setup::ballot_shape(&mapping), setup::stations_shape(&mapping));
         mapping.check_names(&[&ballot_shape, &stations_shape])?;
         let read_ballot = |path: &Path, sheets: &[String], area: &Area| {
-            let mut profiles = Profiles::beside(path);
-            let (mut contest, reading) = read_table(path, sheets, &ballot_shape, output, |file| {
-                setup::read_ballot(file, area, &mapping, &mut profiles)
-            })?;
+            let mut profiles =
+                if files.uploads.is_some() { Profiles::default() } else { Profiles::beside(path) };
+            let (mut contest, reading) =
+                read_table(files.table(path), sheets, &ballot_shape, output, |file| {
+                    setup::read_ballot(file, area, &mapping, &mut profiles)
+                })?;
             contest.poll_day = poll_day.map(|day| day.to_string());
             Spool::new(encode_contest)?.push(&candidates::named_values(&contest))?;
             if let Some(warning) = profiles.warning() {
@@ -129,16 +180,17 @@ impl Election {
         };
         let ballot = read_ballot(&files.candidates, files.candidates_sheet.as_slice(), &area);
         let governor = files.governor.as_deref().map(|path| read_ballot(path, &[], &province_of(&area)?));
-        let stations = read_table(&files.stations, &files.sheets, &stations_shape, output, |file| {
-            StationList::read(file, &area, &mapping)
-        });
+        let stations =
+            read_table(files.table(&files.stations), &files.sheets, &stations_shape, output, |file| {
+                StationList::read(file, &area, &mapping)
+            });
         let ((ballot, ballot_reading), governor, (stations, stations_reading)) =
             match (ballot, governor.transpose(), stations) {
                 (Ok(ballot), Ok(governor), Ok(stations)) => (ballot, governor, stations),
                 (ballot, governor, stations) => {
-                    return Err(print_faults(
-                        [ballot.err(), governor.err(), stations.err()].into_iter().flatten(),
-                    ));
+                    return Err(
+                        files.failure([ballot.err(), governor.err(), stations.err()].into_iter().flatten())
+                    );
                 }
             };
         for warning in stations.warnings.iter().chain(&empty_villages(&stations, &area)) {

@@ -5,17 +5,20 @@
 
 mod contests;
 mod files;
+mod for_clerk;
 mod preview;
 mod summary;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use api_contract::conditions::address_fault;
 use api_contract::dto::master::Defined;
 use api_loading::Comparison;
-use api_loading::accounts::AccountList;
+use api_loading::accounts::{AccountList, AccountRow};
 use clap::Args;
+use indicatif::ProgressBar;
 use node_client::client::Client;
 use node_client::connection::Connection;
 use node_client::operator::block_on;
@@ -29,6 +32,7 @@ use tally::phases::PHASES_LEVEL;
 
 use self::contests::Changes;
 use self::files::{Election, Files};
+pub use self::for_clerk::ClerkCommands;
 use self::preview::Preview;
 use self::summary::Summary;
 use super::import::accounts::{CardOptions, store};
@@ -94,28 +98,12 @@ async fn load(
     output: &Output,
 ) -> Result<Summary, Failure> {
     let client = arguments.connection.officer_for_master_data(PATIENCE)?;
-    let status = client.status().await?.value;
-    let url = card_address(arguments.url.clone().or(status.common_url))?;
-    if status.level < PHASES_LEVEL {
-        return Err(Failure::precondition(text!(
-            "perintah ini perlu tingkat fitur {PHASES_LEVEL}; jalankan `rakit level raise --all`. Tidak ada yang disimpan",
-            "this command needs feature level {PHASES_LEVEL}; run `rakit level raise --all`. Nothing was stored"
-        )));
-    }
+    let url = card_address(arguments.url.clone().or(client.status().await?.value.common_url))?;
     let bar = progress(None);
-    let mut comparison = register::compare(&client, election.stations.register(), &bar).await?;
-    refuse_orphans(&comparison)?;
-    let changes = Changes::plan(&client, &arguments.contests, election).await?;
-    // Only the node checks the organiser's values and scans the logo, so they are the first write.
-    let organiser = organiser.store(&client).await?;
-    if changes.close(output).await? {
-        comparison = register::compare(&client, election.stations.register(), &bar).await?;
-    }
-    let mut places = Defined::default();
-    register::load(&client, &comparison, false, &mut places, &bar).await?;
-    let contests = changes.store(election, &bar, output).await?;
+    let mut stored = store_election(&client, &arguments.contests, election, organiser, &bar, output).await?;
     bar.finish_and_clear();
-    let list = account_list(&client, election).await?;
+    let list =
+        unchanged_accounts(&client, setup::accounts(election.area.code, &election.stations.codes())).await?;
     let options = CardOptions {
         codes: Some(&arguments.codes),
         url: Some(&url),
@@ -124,7 +112,7 @@ async fn load(
     };
     let mut accounts = Defined::default();
     let cards = store(&client, &list, &options, &mut accounts, output).await?;
-    let steps = [places, contests, organiser, accounts];
+    stored.defined.add(accounts);
     let status = client.status().await?.value;
     let is_ahead = arguments.poll_day.is_some_and(|day| contests::today() < day);
     let rehearsal = status.rehearsal.is_some() && (is_ahead || status.poll_begins_at.is_none());
@@ -132,11 +120,11 @@ async fn load(
         url,
         accounts: list.rows.len(),
         cards,
-        created: steps.iter().map(|step| step.created).sum(),
-        changed: steps.iter().map(|step| step.changed).sum(),
+        created: stored.defined.created,
+        changed: stored.defined.changed,
         rehearsal,
-        is_early: is_ahead && (rehearsal || changes.has_other_counts(election)),
-        closed: changes.closed().map(str::to_owned).collect(),
+        is_early: is_ahead && (rehearsal || stored.has_other_counts),
+        closed: stored.closed,
     };
     if arguments.rehearsal && !summary.rehearsal {
         output.warn(&text!(
@@ -145,6 +133,45 @@ async fn load(
         ));
     }
     Ok(summary)
+}
+
+/// What [`store_election`] has done.
+struct Stored {
+    defined: Defined,
+    /// The contests that a new vote follows.
+    closed: Vec<String>,
+    has_other_counts: bool,
+}
+
+/// Stores the organiser, the register and the contests.
+async fn store_election(
+    client: &Client,
+    flags: &contests::Flags,
+    election: &mut Election,
+    organiser: &node_import::organiser::Change,
+    bar: &ProgressBar,
+    output: &Output,
+) -> Result<Stored, Failure> {
+    if client.status().await?.value.level < PHASES_LEVEL {
+        return Err(Failure::precondition(text!(
+            "perintah ini perlu tingkat fitur {PHASES_LEVEL}; jalankan `rakit level raise --all`. Tidak ada yang disimpan",
+            "this command needs feature level {PHASES_LEVEL}; run `rakit level raise --all`. Nothing was stored"
+        )));
+    }
+    let mut comparison = register::compare(client, election.stations.register(), bar).await?;
+    refuse_orphans(&comparison)?;
+    let changes = Changes::plan(client, flags, election).await?;
+    // Only the node checks the organiser's values and scans the logo, so they are the first write.
+    let mut defined = organiser.store(client).await?;
+    if changes.close(output).await? {
+        comparison = register::compare(client, election.stations.register(), bar).await?;
+    }
+    let mut places = Defined::default();
+    register::load(client, &comparison, false, &mut places, bar).await?;
+    defined.add(places);
+    defined.add(changes.store(election, bar, output).await?);
+    let closed = changes.closed().map(str::to_owned).collect();
+    Ok(Stored { defined, closed, has_other_counts: changes.has_other_counts(election) })
 }
 
 /// Refuses an address that phones cannot use. A node's own address is one: phones do not trust its certificate.
@@ -169,11 +196,12 @@ fn refuse_orphans(comparison: &Comparison) -> Result<(), Failure> {
     )))
 }
 
-/// The accounts of the election, except those that an admin has given another role or scope.
-async fn account_list(client: &Client, election: &Election) -> Result<AccountList, Failure> {
-    let mut rows = setup::accounts(election.area.code, &election.stations.codes());
+/// The accounts, except those that an admin has disabled, or given another role or scope.
+async fn unchanged_accounts(client: &Client, mut rows: Vec<AccountRow>) -> Result<AccountList, Failure> {
+    let active = rows.iter().map(|row| AccountRow { active: Some(true), ..row.clone() });
     let mut changes = Vec::new();
-    accounts::compare(client, &AccountList::of(rows.clone()), &mut changes).await?;
-    rows.retain(|row| changes.iter().all(|change| change.key != row.username));
+    accounts::compare(client, &AccountList::of(active.collect()), &mut changes).await?;
+    let names: BTreeSet<&str> = changes.iter().map(|change| change.key.as_str()).collect();
+    rows.retain(|row| !names.contains(row.username.as_str()));
     Ok(AccountList::of(rows))
 }

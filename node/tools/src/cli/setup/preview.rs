@@ -1,7 +1,7 @@
 //! What `rakit setup` has understood of its files. The operator sees it before anything is stored.
 
+use api_loading::commands::{self, District};
 use node_client::output::Output;
-use node_import::setup::District;
 use node_setup::text;
 use serde::Serialize;
 use tally::region::Level;
@@ -69,6 +69,19 @@ impl<'e> Preview<'e> {
         }
         let parts = [self.ballot_lines(), self.file_lines(), self.district_lines(), self.uncovered_lines()];
         output.answer(self, || parts.map(|lines| lines.join("\n") + "\n").join("\n"));
+    }
+
+    pub(super) fn for_clerk(&self, warnings: Vec<String>) -> commands::Preview {
+        let ballot = |ballot: &Ballot| {
+            let pairs = choices(ballot).into_iter().map(|Choice { number, name }| (number, name.to_owned()));
+            (ballot.contest.name.clone(), pairs.collect())
+        };
+        commands::Preview {
+            ballots: self.election.ballots().map(ballot).collect(),
+            districts: self.districts.clone(),
+            lines: [self.file_lines(), self.uncovered_lines()].concat(),
+            warnings,
+        }
     }
 
     fn ballot_lines(&self) -> Vec<String> {
