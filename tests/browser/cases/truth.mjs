@@ -154,6 +154,44 @@ async function hiddenEmptyBoxIsRevealed(stage) {
   await phone.close();
 }
 
+async function secondTabKeepsWhatTheFirstTyped(stage) {
+  const station = stage.stations[5];
+  const phone = await opened(stage, station);
+  const tab = await phone.context.newPage();
+  await tab.goto(phone.page.url());
+  await tab.getByText("0 dari 28 kotak terisi").waitFor();
+  const typed = async () => (await phone.stored("drafts"))[0]?.values ?? {};
+  await phone.type("/votes/100025", 41);
+  await tab.getByText("1 dari 28 kotak terisi").waitFor();
+  // Only a draft's first change is announced to other tabs.
+  await phone.type("/votes/100026", 60);
+  await until("the second box", async () => "/votes/100026" in (await typed()));
+  await tab.locator("#kotak-votes-100027").fill("40");
+  await until("the third box", async () => "/votes/100027" in (await typed()));
+  equal(await typed(), { "/votes/100025": "41", "/votes/100026": "60", "/votes/100027": "40" }, "the draft");
+  await tab.close();
+  await phone.page.evaluate(() => document.dispatchEvent(new Event("visibilitychange")));
+  await phone.shows("3 dari 28 kotak terisi");
+  await phone.close();
+}
+
+async function refusedFormOfAClosedContestStaysInTheList(stage) {
+  const phone = await opened(stage, stage.stations[5]);
+  const amend = async (action) => {
+    const options = { token: await stage.token(0, stage.admin), headers: { "idempotency-key": randomUUID() }, body: { reason: "Pleno", amendments: [{ action, contest: PPWP }] } };
+    equal((await stage.call(0, "POST", "/api/v1/master/amendments", options)).status, 200, action);
+  };
+  await amend("retire_contest");
+  await sent(phone, 49);
+  await phone.shows("Buang isian");
+  await phone.tap("Kembali ke daftar TPS", "link");
+  await until("a list without that contest", async () => (await phone.stored("answers")).some(({ id, value }) => id.includes("|/ballots/") && value.ballots.every((ballot) => ballot.id !== PPWP)));
+  await phone.page.reload();
+  await phone.page.locator(`a[href="#/tps/${PPWP}/${stage.stations[5]}"] .chip.bad`).waitFor();
+  await amend("restore_contest");
+  await phone.close();
+}
+
 async function iPhoneIsToldHowToKeepItsData(stage) {
   const phone = await stage.phone();
   await phone.page.addInitScript(() => (navigator.standalone = false));
@@ -165,5 +203,5 @@ async function iPhoneIsToldHowToKeepItsData(stage) {
 
 export const cases = {
   holdAndReleaseShowOnTheStation, correctionKeepsThePhotosThatItDoesNotReplace, draftsCanBeDropped, lostSessionPutsReceiptsInDoubt, hiddenEmptyBoxIsRevealed,
-  iPhoneIsToldHowToKeepItsData,
+  secondTabKeepsWhatTheFirstTyped, refusedFormOfAClosedContestStaysInTheList, iPhoneIsToldHowToKeepItsData,
 };

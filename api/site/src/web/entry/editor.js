@@ -34,6 +34,8 @@ export class Editor {
   constructor(form, contest, { ends }, report) {
     this.form = form;
     this.draft = structuredClone(openDraft(form, contest));
+    /** @type {typeof this.draft | undefined} The draft as it was last read or saved; undefined after a failed save. */
+    this.saved = structuredClone(this.draft);
     this.contest = contest;
     this.ends = ends;
     this.report = report;
@@ -45,9 +47,13 @@ export class Editor {
    * @param {{id: string}} [photo]
    */
   async change(event, photo) {
-    const { draft, contest, ends } = this;
+    const { draft, saved, contest, ends } = this;
     this.isTouched = true;
-    this.form = await dispatch(this.form.work, { ...event, editor: { draft, contest, ends } }, photo);
+    this.saved = structuredClone(draft);
+    this.form = await dispatch(this.form.work, { ...event, editor: { draft: this.saved, saved, contest, ends } }, photo).catch((error) => {
+      this.saved = undefined;
+      throw error;
+    });
     draft.photos = this.form.draft?.photos ?? [];
     draft.replaced = this.form.draft?.replaced;
   }

@@ -175,18 +175,22 @@ export async function formScreen(context) {
   const flush = () => editor.flush();
   addEventListener("pagehide", flush);
   document.addEventListener("visibilitychange", flush);
-  // Another tab may send or discard the draft, and the server's form may arrive after the screen.
+  // Another tab may change, send or discard the draft, and the server's form may arrive after the screen.
   const watch = async () => {
+    const { saved } = editor;
     const now = await readForm(work);
+    const hasOtherInput = !document.hidden && now.draft && saved && saved === editor.saved && canonical(now.draft.values) !== canonical(saved.values);
     const hasOtherStart = !editor.isTouched && canonical(openDraft(now, contest).base) !== canonical(draft.base);
-    if (context.alive() && (isPending(now) || hasOtherStart || (item && !now.write))) return reopen();
+    if (context.alive() && (isPending(now) || hasOtherStart || hasOtherInput || (item && !now.write))) return reopen();
     if (canonical(now.page?.value.attachments) === canonical(editor.form.page?.value.attachments)) return;
     editor.form = now;
     await photos?.draw();
   };
   const stopWatching = onChange(watch);
+  document.addEventListener("visibilitychange", watch);
   context.onLeave(async () => {
     stopWatching();
+    document.removeEventListener("visibilitychange", watch);
     removeEventListener("pagehide", flush);
     document.removeEventListener("visibilitychange", flush);
     photos?.leave();

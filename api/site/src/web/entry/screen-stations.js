@@ -5,8 +5,8 @@ import { askingButton, button, h, notice, show } from "./dom.js";
 import { awaitsCheck, photoReceiptOf, workId } from "./form-state.js";
 import { viewOf } from "./form-view.js";
 import { emptyForm, readForms, receiptsOf } from "./forms.js";
-import { ballots, prepare, stationsKept, stationsLatest } from "./knowledge.js";
-import { addressOf, expiredNotice, kindOf, reopen, storageNotice } from "./screen-parts.js";
+import { ballots, contestKept, prepare, stationKept, stationsKept, stationsLatest } from "./knowledge.js";
+import { addressOf, expiredNotice, kindOf, nameOf, reopen, storageNotice } from "./screen-parts.js";
 import { waitingCount } from "./send-forms.js";
 import { load } from "./server.js";
 import { session, signOut } from "./session.js";
@@ -66,6 +66,20 @@ async function tasksOf(scope, fresh) {
 }
 
 /**
+ * Work on the phone for which the list has no line, for example in a contest that has closed.
+ * @param {FormState[]} forms
+ * @param {Task[][]} stations
+ * @returns {Promise<Task[][]>}
+ */
+function unlisted(forms, stations) {
+  const isListed = (/** @type {FormState} */ { work }) => stations.some((tasks) => tasks.some(({ code, contest }) => code === work.station && contest === work.contest));
+  return Promise.all(forms.filter((form) => hasWork(form) && !isListed(form)).map(async ({ work: { contest, station: code } }) => {
+    const [station, ballot] = await Promise.all([stationKept(code), contestKept(contest)]);
+    return [{ code, name: nameOf(station), number: station.number, village: "", district: "", contest, label: ballot?.name ?? contest, state: "unknown", revision: 0, index: 0 }];
+  }));
+}
+
+/**
  * A short number matches the station's number, not its code.
  * @type {(task: Task, word: string) => boolean}
  */
@@ -111,13 +125,14 @@ export async function stationsScreen(context) {
   async function draw() {
     const turn = (turns += 1);
     const [account, forms, phase, receipts] = await Promise.all([session(), readForms(now.username), currentPhase(), receiptsOf()]);
+    const own = [...forms.values()].filter(({ work }) => work.kind === kind);
+    const stations = known ? [...(await unlisted(own, known.stations)), ...known.stations] : [];
     if (!context.alive() || turn < turns) return;
     const isSignedIn = Boolean(account?.token);
     const formOf = (/** @type {Task} */ { contest, code }) => {
       const work = { account: now.username, contest, station: code, kind };
       return forms.get(workId(work)) ?? emptyForm(work);
     };
-    const stations = known?.stations ?? [];
     filterBox.hidden = stations.length < FILTER_FROM;
     const wanted = filter.value.toLowerCase().split(/\s+/);
     const fitting = stations.filter(([one]) => wanted.every((/** @type {string} */ word) => fits(one, word)));

@@ -10,7 +10,8 @@ import { subtotalsOf, valuesOf } from "./shape.js";
  */
 
 /**
- * @typedef {{draft: Draft, contest: any, ends: number}} OpenForm A screen's copy of the draft, and `Phase.ends` at its opening.
+ * @typedef {{draft: Draft, saved?: Draft, contest: any, ends: number}} OpenForm A screen's copy of the draft, that copy at
+ * its last save, and `Phase.ends` at its opening.
  * @typedef {{type: "edited", editor: OpenForm}
  *   | {type: "photo-added", editor: OpenForm, id: string, position?: number, replaces?: string}
  *   | {type: "photo-removed", editor: OpenForm, id: string}
@@ -88,18 +89,37 @@ export function stepDraft(form, event, phase) {
 }
 
 /**
- * Takes only typed fields from a screen, because its copy of the base and the photos may be out of date.
+ * Takes only what was typed on a screen since its last save, because the rest of its copy may be out of date.
  * @param {FormState} form
  * @param {OpenForm} editor
  * @param {Phase} phase
  * @returns {Draft}
  */
-function withInput(form, { draft, ends }, phase) {
-  const { values, confirm, reason, observed_at, count_kind, subtotals, differences, party } = draft;
+function withInput(form, { draft, saved, ends }, phase) {
   const stored = form.draft ?? { ...draft, photos: [], replaced: {}, newer: false };
-  const next = { ...stored, values, confirm, reason, observed_at, count_kind, subtotals, differences, party };
+  const before = saved ?? stored;
+  const next = merged(stored, before, draft, ["confirm", "reason", "observed_at", "count_kind", "differences", "party"]);
+  next.values = merged(stored.values, before.values, draft.values);
+  next.subtotals = merged(stored.subtotals ?? {}, before.subtotals ?? {}, draft.subtotals ?? {});
   if (isPending(form)) next.newer = true;
   return ends === phase.ends ? next : { ...next, base: NO_BASE, carried: true };
+}
+
+/**
+ * `stored` with the changes from `before` to `after`.
+ * @template {Record<string, any>} T
+ * @param {T} stored
+ * @param {T} before
+ * @param {T} after
+ * @param {(keyof T)[]} keys
+ */
+function merged(stored, before, after, keys = Object.keys({ ...before, ...after })) {
+  const next = { ...stored };
+  for (const key of keys.filter((one) => canonical(before[one]) !== canonical(after[one]))) {
+    if (key in after) next[key] = after[key];
+    else delete next[key];
+  }
+  return next;
 }
 
 /**
