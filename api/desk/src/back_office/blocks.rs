@@ -10,6 +10,11 @@ use qrcode::{Color, EcLevel, QrCode};
 const FILE_HEADINGS: [(&str, &str); 3] =
     [("Status", "Keadaan"), ("Ditandai", "Bertanda"), ("Kode autentikator", "Kode enam angka")];
 
+/// Whether a cell has a word, such as a hash, that would widen its table beyond the page.
+pub(super) fn has_long_word(cell: &Value) -> bool {
+    matches!(cell, Value::Text(text) if text.split(' ').any(|word| word.len() > 40))
+}
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Section {
     pub(super) heading: String,
@@ -42,8 +47,8 @@ pub(super) enum Block {
     Button(Link),
     /// A button that prints only the page section that contains it.
     Print,
-    /// URLs of a form's photos.
-    Pictures(Vec<String>),
+    /// The numbers and URLs of a form's photos.
+    Pictures(Vec<(u32, String)>),
     /// A QR code: its width in modules (squares), and the dark modules as an SVG path.
     QrCode {
         side: usize,

@@ -10,6 +10,7 @@ use api_contract::dto::complaints::{
     WaitingComplaints,
 };
 use api_contract::dto::contests::Contest;
+use api_contract::dto::stations::TallyPage;
 use api_contract::words::role_label;
 use api_site::web::{complaint_label, verdict_label, when};
 use axum::extract::Path;
@@ -17,8 +18,8 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 use tally::complaint::{ComplaintVerdict, TextState};
 
-use super::blocks::{Block, Field, Form, Kind, Row, Section, Table, columns};
-use super::failure::Failure;
+use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
+use super::failure::{Failure, optional};
 use super::frame::{self, Frame};
 use super::places::Place;
 use super::session::FormPost;
@@ -52,8 +53,23 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     };
     let mut blocks = vec![Block::Table(table)];
     blocks.extend(urls::next_page_link(&visitor, answer.value.next.as_deref()));
+    blocks.push(Block::text("Laporan yang sudah dijawab ada di halaman formulirnya."));
     let sections = vec![Section::new("Saring", vec![Block::Form(filter)]), Section::new("", blocks)];
     Ok(Frame::signed_in("Laporan warga", &visitor).read_at(answer.node, answer.index).page(sections))
+}
+
+/// Links to a form's complaints, also to those that no longer wait for an answer.
+pub(super) async fn of_form(visitor: &Visitor, tally: &TallyPage) -> Result<Option<Section>, Failure> {
+    let path = format!("/api/v1/stations/{}/complaints", tally.station);
+    let all = optional(visitor.client.read::<StationComplaints>(path).await)?;
+    let link = |one: ComplaintEntry| {
+        let state = if one.answer.is_some() { "sudah dijawab" } else { "menunggu jawaban" };
+        let address = format!("/meja/laporan/{}/{}/{}", one.contest, tally.station, one.number);
+        Link::new(address, format!("Laporan {} ({state})", one.number))
+    };
+    let complaints = all.into_iter().flat_map(|all| all.value.complaints);
+    let links: Vec<Link> = complaints.filter(|one| one.contest == tally.contest).map(link).collect();
+    Ok((!links.is_empty()).then(|| Section::new("Laporan warga", vec![Block::Links(links)])))
 }
 
 fn row(waiting: WaitingComplaint, contests: &[Contest]) -> Row {
@@ -131,8 +147,9 @@ pub(super) async fn one(
         sections.push(Section::new("Jawaban", vec![Block::pairs(pairs)]));
     } else if may_act {
         let verdicts = ComplaintVerdict::ALL.map(|verdict| (verdict.name(), verdict_label(verdict.name())));
+        let verdicts = [&[("", "Pilih keputusan")], verdicts.as_slice()].concat();
         let fields = vec![
-            Field::choice("keputusan", "Keputusan", &verdicts, ComplaintVerdict::Declined.name()),
+            Field::choice("keputusan", "Keputusan", &verdicts, ""),
             Field::new("alasan", "Alasan", Kind::Lines)
                 .with_hint("Tampil untuk semua orang. Mengoreksi formulir adalah langkah tersendiri."),
         ];

@@ -12,7 +12,7 @@ use super::visitor::Visitor;
 use crate::bodies::BodyError;
 
 /// The labels of the pages' fields, by the name of the API's field.
-const FIELD_LABELS: [(&str, &str); 14] = [
+const FIELD_LABELS: [(&str, &str); 15] = [
     ("contact", "Kontak"),
     ("current", "Kata sandi sekarang"),
     ("helpdesk", "Yang dihubungi petugas"),
@@ -27,6 +27,7 @@ const FIELD_LABELS: [(&str, &str); 14] = [
     ("text", "Alasan"),
     ("totp", "Kode autentikator"),
     ("username", "Nama akun"),
+    ("verdict", "Keputusan"),
 ];
 
 /// An error of the API's field at `pointer`, in the words of the pages.

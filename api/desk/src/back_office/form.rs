@@ -7,6 +7,7 @@ use api_contract::dto::contests::Contest;
 use api_contract::dto::outcome::Moved;
 use api_contract::dto::stations::{HistoryEntry, StationPage, TallyPage};
 use api_contract::dto::steps::StepBody;
+use api_contract::dto::text::grouped;
 use api_contract::error::ProblemBody;
 use api_contract::limits::JSON_BYTES_MAX;
 use api_contract::words::count_kind_label;
@@ -21,16 +22,19 @@ use tower::ServiceExt as _;
 
 use super::blocks::{Block, Row, Section, Side, Table, columns};
 use super::failure::Failure;
-use super::form_details::{FormDetails, load, photos};
+use super::form_details::{FormDetails, load, named_photos, photos};
 use super::session::FormPost;
 use super::state::BackOffice;
 use super::steps::Rights;
 use super::urls::escaped;
 use super::visitor::Visitor;
-use super::{paper, shown, withdrawal};
+use super::{complaints, paper, shown, withdrawal};
 
 /// Maximum number of history events shown. The API has the older ones.
 const HISTORY_MAX: usize = 50;
+
+/// The history of a longer ballot has only the sum of its votes.
+const VOTES_LISTED_MAX: usize = 12;
 
 /// A dispute about more boxes gives only their number.
 const DIFFERENCES_NAMED_MAX: usize = 2;
@@ -63,7 +67,7 @@ pub(super) async fn page(
     if !steps.is_empty() {
         sections.push(Section::new("Langkah", steps));
     }
-    let photographed = !tally.attachments.is_empty();
+    let photographed = !named_photos(&tally).is_empty();
     if photographed {
         let side = tally.form.as_ref().map(|_| Side::Photo);
         sections.push(Section { side, ..Section::new("Foto formulir", photos(&tally)) });
@@ -78,6 +82,7 @@ pub(super) async fn page(
         });
     }
     sections.push(Section::new("Riwayat", vec![Block::Table(history(&visitor, &contest, &tally))]));
+    sections.extend(complaints::of_form(&visitor, &tally).await?);
     sections.extend(withdrawal::photo_section(&visitor, &tally));
     Ok(frame.page(sections))
 }
@@ -116,6 +121,9 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
         pairs.push(("Disahkan di tingkat", level_words(level).to_owned()));
     }
     let mut blocks = vec![Block::pairs(pairs)];
+    blocks.extend(
+        tally.notices.iter().filter(|one| one.kind == "closed").map(|one| Block::warning(one.text.as_str())),
+    );
     if tally.form.as_ref().is_some_and(is_partial) {
         let text = "Formulir baru terisi sebagian, misalnya karena dikirim lewat SMS. Petugas melengkapinya dengan koreksi.";
         blocks.push(Block::warning(text));
@@ -146,11 +154,12 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
 fn history(visitor: &Visitor, contest: &Contest, tally: &TallyPage) -> Table {
     let votes = |entry: &HistoryEntry| {
         let form = entry.reading.as_ref().or(entry.form.as_ref());
-        let counts = contest.options.iter().map(|option| {
-            form.and_then(|form| form.votes.of(&option.id))
-                .map_or_else(|| "\u{2013}".to_owned(), |votes| votes.to_string())
-        });
-        counts.take(12).collect::<Vec<_>>().join(" / ")
+        let counts = contest.options.iter().map(|option| form?.votes.of(&option.id));
+        let shown = |votes: Option<u64>| votes.map_or_else(|| "\u{2013}".to_owned(), grouped);
+        if contest.options.len() > VOTES_LISTED_MAX {
+            return format!("jumlah {}", shown(counts.flatten().reduce(u64::saturating_add)));
+        }
+        counts.map(shown).collect::<Vec<_>>().join(" / ")
     };
     let actor = |entry: &HistoryEntry| {
         let role = visitor.role_label(&entry.role);

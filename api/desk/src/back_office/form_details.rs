@@ -1,7 +1,7 @@
 //! Loads one form with its contest and station, for the pages on which a user views, reviews or replaces it.
 
 use api_contract::dto::contests::Contest;
-use api_contract::dto::stations::{StationPage, TallyPage};
+use api_contract::dto::stations::{HistoryAttachment, StationPage, TallyPage};
 
 use super::blocks::{Block, Link};
 use super::contests;
@@ -30,17 +30,31 @@ pub(super) async fn load(visitor: &Visitor, contest: &str, station: &str) -> Res
     Ok(FormDetails { contest, station, tally: answer.value, frame })
 }
 
-/// Shows a form's attachments: photos as pictures, documents as links.
+/// Shows a form's attachments: photos as pictures, documents as links. Each has its number in the history, which a
+/// withdrawal of another does not change.
 pub(super) fn photos(tally: &TallyPage) -> Vec<Block> {
-    let (mut pictures, mut documents) = (Vec::new(), Vec::new());
-    for (number, attachment) in (1_u32..).zip(&tally.attachments) {
+    let (mut pictures, mut documents, mut withdrawn) = (Vec::new(), Vec::new(), Vec::new());
+    for (number, named) in (1_u32..).zip(named_photos(tally)) {
+        let Some(attachment) = tally.attachments.iter().find(|one| one.sha256 == named.sha256) else {
+            withdrawn.push(Block::Text(format!("Lampiran {number} sudah ditarik.")));
+            continue;
+        };
         let address = format!("/meja/lampiran/{}", attachment.sha256);
         let label = format!("Lampiran {number}");
         match &attachment.media_type {
-            Some(kind) if kind.starts_with("image/") => pictures.push(address),
+            Some(kind) if kind.starts_with("image/") => pictures.push((number, address)),
             Some(_) => documents.push(Link::new(address, label)),
             None => documents.push(Link::new(address, label + " (hilang, atau simpulnya tidak menjawab)")),
         }
     }
-    vec![Block::Pictures(pictures), Block::Links(documents)]
+    [withdrawn, vec![Block::Pictures(pictures), Block::Links(documents)]].concat()
+}
+
+/// The form's photos, with the withdrawn ones.
+pub(super) fn named_photos(tally: &TallyPage) -> &[HistoryAttachment] {
+    let is_current = |named: &&Vec<HistoryAttachment>| {
+        let served = named.iter().filter(|photo| photo.url.is_some()).map(|photo| &photo.sha256);
+        !named.is_empty() && served.eq(tally.attachments.iter().map(|photo| &photo.sha256))
+    };
+    tally.history.iter().rev().map(|event| &event.attachments).find(is_current).map_or(&[], Vec::as_slice)
 }

@@ -12,6 +12,7 @@ use tally::account::Role;
 
 use super::blocks::{Block, Field, Form, Kind, Link, Section};
 use super::failure::Failure;
+use super::form_details::named_photos;
 use super::session::FormPost;
 use super::urls::escaped;
 use super::visitor::Visitor;
@@ -20,13 +21,16 @@ use super::visitor::Visitor;
 pub(super) fn photo_section(visitor: &Visitor, tally: &TallyPage) -> Option<Section> {
     let role = Role::parse(&visitor.account.role)?;
     let (mut photos, mut known) = (Vec::new(), BTreeSet::new());
-    for event in tally.history.iter().rev() {
-        for (number, photo) in (1_u32..).zip(&event.attachments) {
+    let earlier =
+        tally.history.iter().rev().map(|event| (event.attachments.as_slice(), Some(event.revision)));
+    for (named, revision) in [(named_photos(tally), None)].into_iter().chain(earlier) {
+        for (number, photo) in (1_u32..).zip(named) {
             if photo.url.is_some() && known.insert(&photo.sha256) {
-                photos.push((
-                    photo.sha256.as_str(),
-                    format!("Lampiran {number} dari revisi {}", event.revision),
-                ));
+                let label = revision.map_or_else(
+                    || format!("Lampiran {number}"),
+                    |revision| format!("Foto lama {number} dari revisi {revision}"),
+                );
+                photos.push((photo.sha256.as_str(), label));
             }
         }
     }

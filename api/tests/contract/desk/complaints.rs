@@ -118,6 +118,7 @@ async fn reviewer_answers_complaint_from_the_queue() {
     assert!(page.text.contains("dikoreksi di revisi 2") && !page.text.contains("name=\"keputusan\""));
     assert!(!reviewer.get("/meja/laporan").await.text.contains(one), "it does not wait any more");
     let mut auditor = signed_in(&world, "pemantau").await;
+    assert!(auditor.get("/meja/formulir/ppwp/3175091001087").await.text.contains(one), "its form names it");
     assert_eq!(auditor.get(one).await.status, 200);
     assert_eq!(auditor.get("/meja/laporan/ppwp/3175091001087/2").await.status, 404);
 }
