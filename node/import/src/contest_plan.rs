@@ -127,9 +127,11 @@ impl<'r> ContestPlan<'r> {
             let cleaned = validate(&json!(page.contest), 0).unwrap_or(before);
             if let Some(change) = contest_changes(&cleaned, &after).first() {
                 let field = &change.field;
+                let [stored, new] =
+                    [&change.before, &change.after].map(|value| value.as_deref().unwrap_or_default());
                 return Err(Failure::failed(text!(
-                    "{id}: sudah tersimpan dengan {field} lain; koreksi dengan --corrections --reason TEKS",
-                    "{id}: is stored with another {field}; correct it with --corrections --reason TEXT"
+                    "{id}: sudah tersimpan dengan {field} lain ({stored:?}, di berkas {new:?}); koreksi dengan --corrections --reason TEKS",
+                    "{id}: is stored with another {field} ({stored:?}, in the file {new:?}); correct it with --corrections --reason TEXT"
                 )));
             }
             self.unchanged += 1;

@@ -67,7 +67,10 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     if let Some(file) = exports::requested(&visitor).await? {
         let split = |page: Accounts| (page.accounts, page.next);
         let entries = exports::read_all(&visitor, |limit, next| filter.path(limit, next), split).await?;
-        return file.write(&table(&visitor, &entries.rows), "akun", entries.index, entries.cut).await;
+        let mut table = table(&visitor, &entries.rows);
+        let filters = [visitor.query_value("nama").trim(), visitor.role_label(visitor.query_value("peran"))];
+        table.caption.extend(filters.iter().filter(|text| !text.is_empty()).flat_map(|text| [", ", text]));
+        return file.write(&table, "akun", entries.index, entries.cut).await;
     }
     let cursor = filter.skip_empty_pages(&visitor, visitor.query_value("lanjut")).await?;
     let answer = visitor.client.read::<Accounts>(filter.path(PAGE, &cursor)).await?;

@@ -119,7 +119,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         .chain(audit_labels::EVENTS)
         .collect();
     let fields = vec![
-        visitor.query_field("akun", "Akun").optional(),
+        visitor.query_field("akun", "Akun atau kode TPS").optional(),
         Field::choice("kejadian", "Kejadian", &events, visitor.query_value("kejadian")),
         visitor.query_field("dari", "Dari indeks").optional(),
         visitor.query_field("sampai", "Sampai indeks").optional(),

@@ -7,7 +7,7 @@ use super::failure::Failure;
 use super::visitor::Visitor;
 
 /// The flags and commands that messages name, and their place in the back office. A longer text comes before its start.
-const WORDS: [(&str, &str); 23] = [
+const WORDS: [(&str, &str); 24] = [
     (
         "--corrections --reason TEKS --votes-follow number",
         "pilihan \u{ab}Koreksi: suara tetap pada nomor urut\u{bb}",
@@ -28,6 +28,7 @@ const WORDS: [(&str, &str); 23] = [
     ("--candidates", "Berkas calon"),
     ("--governor", "Berkas gubernur"),
     ("--stations", "Berkas TPS"),
+    ("tambahkan --columns BERKAS:", "unggah sebagai Berkas kolom"),
     ("--columns", "Berkas kolom"),
     ("--sheet", "kotak Lembar"),
     ("--logo", "Logo"),
@@ -56,12 +57,32 @@ pub(super) async fn run<T: Send + 'static>(
     let done = tokio::task::spawn_blocking(move || (command(commands.as_ref(), &session), slot)).await;
     let (result, _) =
         done.map_err(|_| Failure::internal("Pekerjaan ini terhenti. Ulangi: yang sudah tersimpan tetap."))?;
-    result.map_err(|message| Failure::refused(message.lines().map(worded).collect()))
+    result.map_err(|message| Failure::refused(paragraphs(&message)))
+}
+
+/// A message's lines. It may end with the lines of a mapping file, which stay as they are.
+fn paragraphs(message: &str) -> Vec<String> {
+    let (sentences, file) = message.split_at(message.find("\n[villages]\n").unwrap_or(message.len()));
+    let is_filled = |line: &&str| !line.is_empty();
+    sentences
+        .lines()
+        .filter(is_filled)
+        .map(worded)
+        .chain(file.lines().filter(is_filled).map(str::to_owned))
+        .collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn lines_of_a_mapping_stay_as_they_are() {
+        assert_eq!(
+            paragraphs("lalu tambahkan --columns BERKAS:\n\n[villages]\n\"a\" = \"1\"\n"),
+            ["Lalu unggah sebagai Berkas kolom.", "[villages]", "\"a\" = \"1\""]
+        );
+    }
 
     #[test]
     fn message_names_fields_in_place_of_flags() {

@@ -223,10 +223,17 @@ pub(super) async fn send(
     }
     let faults = paper::box_faults(&failure, typed);
     let text = if faults.is_empty() { failure.text() } else { "Perbaiki kotak yang ditandai.".to_owned() };
-    details.frame.notice = Some(Notice::error(text));
-    // If the outcome is unknown, the retry must repeat the same request.
     // The boxes of a correction hold the numbers that were shown, so they must never replace newer ones.
-    let is_outdated = is_correction(&posted.visitor) && shown::index_of(&details.tally) > index;
+    let is_other_paper = details.tally.history.first().is_some_and(|report| report.index > index);
+    let is_outdated =
+        is_correction(&posted.visitor) && (details.tally.revision != revision || is_other_paper);
+    let cure = if is_outdated {
+        " Angkanya sudah lain: buka formulir yang tersimpan, dan koreksi dari sana."
+    } else {
+        ""
+    };
+    details.frame.notice = Some(Notice::error(text + cure));
+    // If the outcome is unknown, the retry must repeat the same request.
     let attempt = if failure.is_outcome_unknown || is_outdated {
         let confirmation = (!confirmed.is_empty()).then(|| typed(CONFIRMATION));
         Attempt { key, revision, index, is_rehearsal, faults, confirmation }

@@ -61,3 +61,25 @@ async fn old_correction_page_never_replaces_a_newer_form() {
         assert_eq!(page.status, 409, "{page:?}");
     }
 }
+
+#[tokio::test]
+async fn correction_can_be_repeated_after_a_hold_and_its_release() {
+    let world = World::with_forms(&[(STATION, form())]).await;
+    let (mut certifier, path) =
+        (signed_in(&world, "pengesah").await, format!("/meja/formulir/ppwp/{STATION}/koreksi"));
+    let mut page = certifier.get(&path).await;
+    for step in ["holds", "releases"] {
+        assert_eq!(world.step("admin", step, STATION, 1, &json!({"reason": "pleno"})).await.status, 200);
+    }
+    let mut swapped = form();
+    let votes = swapped["votes"].as_object_mut().unwrap();
+    let mut counts: Vec<_> = votes.values().cloned().collect();
+    votes.values_mut().for_each(|count| *count = counts.pop().unwrap());
+    let boxes = super::work::boxes(&swapped);
+    let mut fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
+    fields.push(("alasan", "pleno"));
+    for status in [409, 303] {
+        page = certifier.answer(&page, (&path, "revisi"), &fields).await;
+        assert_eq!(page.status, status, "{page:?}");
+    }
+}
