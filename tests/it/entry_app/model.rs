@@ -27,16 +27,23 @@ fn variable(name: &str, default: u64) -> u64 {
 #[tokio::test]
 #[ignore = "needs Node.js and clamd"]
 async fn app_keeps_its_promises_in_generated_stories() {
-    play("model", variable("RAKIT_MODEL_SEEDS", SEEDS)).await;
+    play("model", variable("RAKIT_MODEL_FIRST", 0), variable("RAKIT_MODEL_SEEDS", SEEDS)).await;
+}
+
+/// In seed 580, a backup lacks a photo whose last copy belongs to a lost receipt.
+#[tokio::test]
+#[ignore = "needs Node.js and clamd"]
+async fn correction_sends_a_photo_that_a_restore_has_lost() {
+    play("model", 575, 25).await;
 }
 
 #[tokio::test]
 #[ignore = "needs Node.js and clamd"]
 async fn stories_find_each_injected_bug() {
-    play("model-bugs", BUG_SEEDS).await;
+    play("model-bugs", variable("RAKIT_MODEL_FIRST", 0), BUG_SEEDS).await;
 }
 
-async fn play(file: &str, seeds: u64) {
+async fn play(file: &str, first_seed: u64, seeds: u64) {
     let scanner = Clamd::start().await.unwrap();
     let environment = vec![scanner.setting()];
     let cluster = Cluster::create(&std::env::temp_dir(), 1, environment.clone(), None).await;
@@ -45,7 +52,7 @@ async fn play(file: &str, seeds: u64) {
     let mut settings = settings(&cluster);
     settings["stations"] = (1..=STATIONS).map(|number| format!("{}{number:03}", VILLAGE.0)).collect();
     settings["seeds"] = json!(seeds);
-    settings["firstSeed"] = json!(variable("RAKIT_MODEL_FIRST", 0));
+    settings["firstSeed"] = json!(first_seed);
     settings["patience_s"] = json!(PATIENCE_S + PATIENCE_S_PER_SEED * seeds);
 
     let mut cluster_file = cluster.file_path();

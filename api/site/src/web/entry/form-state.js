@@ -210,7 +210,9 @@ export function earlierPhotos(form, baseRevision, countKind) {
   if (state === "waiting") return { ids, names, kept, dropped };
   if (state === "attached" && index > pageIndex(form)) return { ids, names, kept: ids, dropped };
   const isAnnulled = form.receipts.some(({ copy, receipt }) => isIrregular(copy?.count_kind) && receipt.index > pageIndex(form));
-  const listed = identifyPhotos(isAnnulled ? [] : (form.page?.value.attachments ?? []).map(({ sha256 }) => sha256), names);
+  // A lost receipt may hold the last copy of a photo that a restored form names.
+  const known = Object.assign({}, ...form.receipts.map(({ photos }) => photos?.names), names);
+  const listed = identifyPhotos(isAnnulled ? [] : (form.page?.value.attachments ?? []).map(({ sha256 }) => sha256), known);
   return { ...listed, kept: listed.ids, dropped: dropped.filter((name) => !Object.values(listed.names).includes(name)) };
 }
 

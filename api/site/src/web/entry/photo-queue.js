@@ -119,13 +119,15 @@ async function markAttached(record, hashes, index, { state, flags }) {
  * @param {string} token
  */
 async function forgetUnknown(record, hashes, token) {
-  const local = await photosOf(record.photos.ids.filter((id) => !record.photos.kept?.includes(id)));
-  const gone = [];
+  const local = await photosOf(record.photos.ids);
+  const [gone, again] = [/** @type {string[]} */ ([]), /** @type {string[]} */ ([])];
   for (const hash of hashes) {
     const status = (await get(`/attachments/${hash}`, token))?.status;
     const photo = local.find((/** @type {{sha256: string}} */ { sha256 }) => sha256 === hash);
-    if (photo && status !== 410) await named(photo.id, null);
-    else if (status === 404 || status === 410) gone.push(hash);
+    if (photo && (record.photos.kept?.includes(photo.id) ? status === 404 : status !== 410)) {
+      await named(photo.id, null);
+      again.push(photo.id);
+    } else if (status === 404 || status === 410) gone.push(hash);
   }
-  await note(record, { type: "photos-gone", hashes: gone });
+  await note(record, { type: "photos-gone", hashes: gone, again });
 }

@@ -11,7 +11,7 @@ import { grouped } from "./words.js";
 /**
  * @typedef {{type: "photo-progress", progress: number[]}
  *   | {type: "photos-uploaded", names: Record<string, string>, bytes: number}
- *   | {type: "photos-gone", hashes: string[]}
+ *   | {type: "photos-gone", hashes: string[], again: string[]}
  *   | {type: "photos-postponed", failure: import("./step-write.js").Failure, why: string}
  *   | {type: "photos-moved", revision: number}
  *   | {type: "photos-refused", problem?: Problem}
@@ -78,7 +78,7 @@ function photoChange(photos, event) {
     case "photos-uploaded":
       return { why: null, names: { ...names, ...event.names }, bytes: kept.length > 0 ? Math.max(bytes, event.bytes) : event.bytes };
     case "photos-gone":
-      return { ids: ids.filter((id) => !event.hashes.includes(names[id])), dropped: [...dropped, ...event.hashes] };
+      return { ids: ids.filter((id) => !event.hashes.includes(names[id])), dropped: [...dropped, ...event.hashes], kept: kept.filter((id) => !event.again.includes(id)) };
     case "photos-postponed":
       return { ...withBackoff(photos, event.failure), why: event.why };
     case "photos-moved":
