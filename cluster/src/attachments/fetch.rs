@@ -63,6 +63,11 @@ impl<E: Engine> Attachments<E> {
         self.await_fetch(id, None, Priority::Background, deadline).await
     }
 
+    #[cfg(test)]
+    pub(crate) fn is_fetching(&self) -> bool {
+        !self.pending.lock().is_empty()
+    }
+
     async fn await_fetch(
         self: &Arc<Self>,
         id: AttachmentId,

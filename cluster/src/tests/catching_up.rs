@@ -53,7 +53,10 @@ async fn promotion_is_refused_with_the_exact_number_of_missing_attachments() {
     world.node(id.0).machine().flush().unwrap();
     world.kill(id.0).await;
     let learner = world.start(throttled(id.0)).await;
-    until("it has begun to fetch", || learner.attachment_status().fetched_total == 2).await;
+    // On a busy machine, a fetch of the first group may time out.
+    let is_throttled =
+        || learner.attachment_status().fetched_total > 0 && !learner.features().attachments.is_fetching();
+    until("it has fetched its first group", is_throttled).await;
     let lacking = ids.iter().filter(|id| !holds(&learner, **id)).count();
     assert!(lacking >= ids.len() - 2 * PULLS_MIN);
     assert_refused(leader.promote(id).await, &format!("has not fetched {lacking} attachments"));
