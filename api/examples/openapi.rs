@@ -4,7 +4,7 @@ use std::io::Write as _;
 
 use serde_json::Value;
 
-/// Each JSON value at this nesting depth, an operation or a schema, is printed on one line. Indenting deeper
+/// Each JSON value at this nesting depth, an operation or a schema, is printed on one line. More lines, or indentation,
 /// would take the file over the project's size limit. `git diff --word-diff-regex='[^,]+'` shows a change.
 const LINE_DEPTH: usize = 3;
 
@@ -28,8 +28,7 @@ fn format(value: &Value, depth: usize) -> String {
             return value.to_string();
         }
     };
-    let indent = " ".repeat(depth);
-    format!("{open}\n{indent} {}\n{indent}{close}", items.join(&format!(",\n{indent} ")))
+    format!("{open}\n{}\n{close}", items.join(",\n"))
 }
 
 fn main() -> std::io::Result<()> {

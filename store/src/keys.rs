@@ -112,7 +112,7 @@ const WITHDRAWN: u8 = 0x37;
 const CONTACT: u8 = 0x38;
 
 /// Stands in place of a region's level if a scope is a station.
-const STATION_SCOPE: u8 = 0xff;
+const STATION_SCOPE: u8 = u8::MAX;
 
 /// The length in bytes of the keys in a key family. `None` for user name keys, whose length varies.
 const fn length(family: u8) -> Option<usize> {
