@@ -58,7 +58,7 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     Ok(Frame::signed_in("Laporan warga", &visitor).read_at(answer.node, answer.index).page(sections))
 }
 
-/// Links to a form's complaints, also to those that no longer wait for an answer.
+/// Links to a form's complaints, answered or not.
 pub(super) async fn of_form(visitor: &Visitor, tally: &TallyPage) -> Result<Option<Section>, Failure> {
     let path = format!("/api/v1/stations/{}/complaints", tally.station);
     let all = optional(visitor.client.read::<StationComplaints>(path).await)?;
