@@ -1,4 +1,4 @@
-# One recipe for each thing a developer does; CI runs the same ones and nothing else.
+# One recipe for each thing a developer does; CI runs these and nothing else.
 #
 # Plain cargo builds the same files in the same directory. The demo and the tests use the profile `dev`, packages and benchmarks
 # `production` (docs/developing/testing.md).
@@ -43,7 +43,7 @@ run_tests = @rm -f $(report); code=0; $(slots) $(nextest) --profile ci --run-ign
 noticed = if $(1); then exit 1; else [ $$? = 1 ]; fi
 
 .PHONY: help setup compilers runner servers command package-program optimised build build-tests demo install pictures unit test \
-	acceptance long check fmt clippy javascript tidy deny doc bench pgo simulate shake chaos soak doctor fuzz contract release releases
+	acceptance sample long check lint fmt clippy javascript tidy deny doc bench pgo simulate shake chaos soak doctor fuzz contract release releases
 
 help: ## what there is
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -93,14 +93,25 @@ unit: runner ## unit tests; CRATE=api runs those of one crate
 test: runner build-tests ## every crate: unit tests, simulation, old data and real clusters; needs no root, server or browser
 	$(call run_tests,$(ARGS))
 
-acceptance: build-tests releases servers ## tests with browsers, proxies, scanner, object store, systemd, SMS and the last release
-	$(call run_tests,--ignore-default-filter -E 'binary_id(tests::it) - default() - group(long) - test(/^tidy::/) | test(::script_of_the_)' $(ARGS))
+acceptance_tests := binary_id(tests::it) - default() - group(long) - test(/^tidy::/) | test(::script_of_the_)
+# The screens, the front door, the installation, and some tests for each other kind of server.
+sampled := test(/^(api_page|deploying|entry_app|public_name|publish|raw_requests|site)::/) | test(::script_of_the_) \
+	| test(/^(log::go_client|metrics::exposition|operators::first_election|proxies::nginx|sms::gateway)::/) \
+	| test(/^photos::(bucket_contract|shared|withdrawal)::/)
 
-long: build-tests releases servers ## the longest tests, which `.ci/run` leaves out; ARGS="--partition count:1/2"
+acceptance: build-tests releases servers ## tests with browsers, proxies, scanner, object store, systemd, SMS and the last release
+	$(call run_tests,--ignore-default-filter -E '$(acceptance_tests)' $(ARGS))
+
+sample: build-tests servers ## the part of `make acceptance` that `.ci/run` has time for
+	$(call run_tests,--ignore-default-filter -E '($(acceptance_tests)) & ($(sampled))' $(ARGS))
+
+long: build-tests releases servers ## the longest tests; ARGS="--partition count:1/2"
 	@.ci/setup long
 	$(call run_tests,--ignore-default-filter -E 'group(long)' $(ARGS))
 
-check: fmt clippy javascript tidy deny doc ## everything about the code that is not a test of what it does
+check: lint doc ## everything about the code that is not a test of what it does
+
+lint: fmt clippy javascript tidy deny
 
 fmt:
 	cargo fmt --all --check
@@ -140,7 +151,7 @@ simulate: build
 	$(bin)/rakit-chaos sim --sweep 50 --seconds 20
 	$(bin)/rakit-chaos sim --sweep 16 --seconds 20 --seed $$(date +%s)
 
-# The part of `make chaos` that CI repeats on every change. Where the machine refuses a fault, the run says SKIPPED and
+# The part of `make chaos` that the workflow repeats on every change. Where the machine refuses a fault, the run says SKIPPED and
 # ends with 4.
 shake: build simulate servers ## 50 fixed and 16 fresh simulated runs, and four minutes of faults on real processes
 	$(bin)/rakit-chaos soak --runs 4 --seconds 60 --simulated 0 --nodes 3 --no-latency-limits $(addprefix --scenario ,kills hosts disks mixed) $(ARGS) || [ $$? = 4 ]

@@ -13,9 +13,9 @@ use tests::program::{path_of, rakit, run, run_within, write_file};
 use tests::wait;
 use tokio::process::Command;
 
-/// Total time that one test may spend running the commands of its runbook pages. One page may take five minutes;
-/// nextest kills the test after ten.
-const PAGES_PATIENCE: Duration = Duration::from_secs(570);
+/// Total time that one test may spend running the commands of its runbook pages. The longest needs seven minutes, and
+/// twice that on a slow machine. Nextest kills a test after twenty.
+const PAGES_PATIENCE: Duration = Duration::from_mins(19);
 
 /// Finds a program. Searches the folder that `.ci/setup long` installs into first, then `PATH`.
 fn program(name: &str) -> PathBuf {

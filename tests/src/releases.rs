@@ -50,18 +50,14 @@ pub fn newest() -> Release {
 }
 
 impl Release {
-    /// The path of its program. If it is missing, waits for a running `.ci/releases`, which CI starts with the tests.
+    /// The path of its program.
     ///
     /// # Panics
     /// If it is not built, since upgrades cannot be tested without it.
     pub fn program(&self) -> PathBuf {
         let program = crate::program::path_of("rakit");
         let target = program.ancestors().nth(2).expect("programs lie two folders below the target directory");
-        let lock = std::fs::File::open(target.join("releases/lock"));
         let program = target.join("releases").join(&self.version).join("rakit");
-        if let (false, Ok(build)) = (program.exists(), lock) {
-            build.lock_shared().expect("the lock of the releases can be taken");
-        }
         assert!(program.exists(), "{} is not built: run `make releases` first", program.display());
         program
     }
