@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 
 use kit::command::CommandOutput;
 use kit::country::stations;
-use serde_json::Value;
+use kit::form;
+use serde_json::{Value, json};
+use tests::client::batch_item;
 use tests::cluster::Cluster;
 use tests::files::{files_below, flip_bits};
 use tests::program::rakit;
@@ -31,8 +33,7 @@ async fn damage(data: &Path) -> (PathBuf, Value) {
     let tables = files(&data.join(state.split(' ').next().unwrap()));
     let tables = tables.into_iter().filter(|(path, _)| path.extension().is_some_and(|kind| kind == "sst"));
     let tables: Vec<_> = tables.map(|(path, (size, _))| (path, size)).collect();
-    // Try many offsets, because blocks of forms are hard to hit: flushes can split the forms over several files, and
-    // identical forms compress to a few blocks.
+    // Try many offsets, because identical forms compress to a few small blocks.
     let places = |(path, size): &(PathBuf, u64)| {
         let path = path.clone();
         (size / 10..size * 3 / 4).step_by(512).map(move |place| (path.clone(), place))
@@ -68,7 +69,10 @@ async fn corrupted_state_is_detected_and_never_served() {
     let leader = cluster.leader().await;
     let wrong = (leader + 1) % 3;
     let officer = cluster.admin(leader).await;
-    officer.report_each(&stations()[..FORMS]).await;
+    // One entry, so that no flush spreads the forms over several files.
+    let form = form::of_votes([30, 20, 10], 1);
+    let items: Vec<Value> = stations()[..FORMS].iter().map(|station| batch_item(station, &form)).collect();
+    officer.post("/api/v1/batches", &json!({"items": items})).await.expect_status(200);
     let equal = state_hash(&cluster).await.expect_code(0).json();
     assert_eq!((equal["equal"].as_bool(), equal["nodes"].as_array().unwrap().len()), (Some(true), 3));
 

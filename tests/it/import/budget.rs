@@ -2,15 +2,24 @@
 
 use kit::country::{contests_json, regions_csv};
 use kit::form;
+use reqwest::Method;
 use serde_json::{Value, json};
-use tests::client::{Answer, Officer};
+use tests::client::{Answer, Officer, send_write};
 use tests::cluster::Cluster;
+use tests::wait;
+use uuid::Uuid;
 
 const VILLAGE: &str = "3101011001";
 
 async fn amend(admin: &Officer, amendments: impl Iterator<Item = Value>) -> Answer {
     let body = json!({"reason": "x".repeat(2_000), "amendments": amendments.collect::<Vec<_>>()});
-    admin.post("/api/v1/master/amendments", &body).await
+    // A busy node may need longer than a request may take. It then asks for the same key again.
+    let request = admin.request(Method::POST, "/api/v1/master/amendments");
+    let request = request.header("Idempotency-Key", Uuid::new_v4().to_string()).json(&body);
+    wait::until("the outcome of the amendments", async || {
+        Some(send_write(request.try_clone()?).await).filter(|answer| answer.status != 503)
+    })
+    .await
 }
 
 /// Moves of one station, from number `first` to each next number.
