@@ -20,11 +20,12 @@ async fn withdraw(world: &World, photo: &Value) {
     for node in 0..3 {
         world.cluster.shows(node, &page, &path).await;
     }
+    let unknown = world.attachments(&["withdraw", &"0".repeat(64), "--reason", "foto KTP"]).await;
+    assert!(!unknown.done() && unknown.stdout.is_empty(), "{unknown:?}");
     world
-        .officer
-        .post(&format!("{path}/withdrawal"), &json!({"reason": "foto KTP"}))
+        .attachments(&["withdraw", &name(photo).to_uppercase(), "--reason", "foto KTP"])
         .await
-        .expect_status(204);
+        .expect_code(0);
     for node in 0..3 {
         assert!(!world.cluster.shows(node, &page, "ditarik oleh penyelenggara").await.contains(&path));
         world.cluster.public(node, &path).await.expect_problem(410, "gone");

@@ -3,6 +3,7 @@
 //! Invariant: a virus rescan counts as clean only if every queried node scanned all its attachments and found no virus.
 
 mod storage;
+mod withdraw;
 
 use std::time::Duration;
 
@@ -33,6 +34,9 @@ pub(super) enum Verb {
     /// Show where the attachments are stored, and the state of the bucket
     /// | Menampilkan tempat penyimpanan lampiran dan keadaan bucket
     Status(Operator),
+    /// Delete a photo that must not be public, permanently; its form stays valid
+    /// | Menghapus foto yang tidak boleh tampil, untuk selamanya; formulirnya tetap berlaku
+    Withdraw(withdraw::Arguments),
 }
 
 pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
@@ -41,6 +45,7 @@ pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
         Verb::Lost(operator) => block_on(list_lost(&operator.any(ANSWER_MAX * 3)?, output)),
         Verb::Move(arguments) => block_on(storage::move_all(arguments, output)),
         Verb::Status(operator) => block_on(storage::show(operator, output)),
+        Verb::Withdraw(arguments) => block_on(withdraw::run(arguments, output)),
     }
 }
 
