@@ -78,6 +78,7 @@ async function loadsTheElection(stage, page) {
   equal(await contests(), [], "contests after the preview");
   await button(page, "Simpan pemilihan").dblclick();
   await page.getByRole("heading", { name: "Pemilihan dimuat" }).waitFor();
+  await shows(page, "Masa latihan.");
   const [contest, ...others] = await contests();
   equal([contest.options.length, others], [5, []], "the stored contests");
   return contest;

@@ -13,6 +13,7 @@ use api_contract::dto::text::grouped;
 use api_contract::routes::OfficerCall;
 use axum::extract::Path;
 use axum::response::{IntoResponse as _, Redirect, Response};
+use tally::election;
 use tally::region::StationCode;
 
 use super::blocks::{Block, Field, Form, Kind, Section};
@@ -94,9 +95,18 @@ pub(super) async fn contest_page(Path(id): Path<String>, visitor: Visitor) -> Re
         choices("pulihkan", true)
             .map(|fields| step(&address, ("pulihkan", "Cabut pembatalan"), text, fields)),
     );
-    let text = "Formulir dan koreksi tidak diterima lagi, juga yang masih tersimpan di HP. Hasilnya tetap dapat dibaca.";
-    sections.push(step(&address, ("tutup", "Tutup penghitungan"), text, Vec::new()));
+    sections.push(step(&address, ("tutup", "Tutup penghitungan"), &closing_text(&contest.kind), Vec::new()));
     Ok(frame.page(sections))
+}
+
+/// What follows when a contest of this kind is closed.
+fn closing_text(kind: &str) -> String {
+    let is_constituency = election::Kind::of(kind).is_some_and(|kind| kind.council.is_some());
+    let seats =
+        if is_constituency { " Dapil ini keluar dari jumlah gabungan dan dari perkiraan kursi." } else { "" };
+    format!(
+        "Formulir dan koreksi tidak diterima lagi, juga yang masih tersimpan di HP. Hasilnya tetap dapat dibaca.{seats}"
+    )
 }
 
 /// `POST /meja/ubah/pemilihan/{contest}`.
@@ -169,4 +179,15 @@ pub(super) async fn amend_station(posted: FormPost) -> Result<Response, Failure>
     };
     amend(&posted, amendment).await?;
     Ok(Redirect::to(&address).into_response())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_closing_a_constituency_warns_about_seats() {
+        assert!(closing_text("pdpr").ends_with("perkiraan kursi."));
+        assert!(!closing_text("ppwp").contains("kursi"));
+    }
 }

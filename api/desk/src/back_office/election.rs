@@ -111,7 +111,7 @@ pub(super) async fn send(post: FilePost) -> Result<Response, Failure> {
     };
     let refusal = match posted.text("langkah") {
         "simpan" => match load(visitor, election.clone()).await {
-            Ok(loaded) => return Ok(loaded_page(visitor, &loaded)),
+            Ok(loaded) => return Ok(loaded_page(visitor, &loaded).await),
             Err(failure) => Some(failure),
         },
         _ => None,
@@ -186,7 +186,7 @@ fn confirmation(posted: &FormPost, file: impl Fn(&str) -> Option<Vec<u8>>) -> Se
     Section::new("Simpan", vec![Block::Text(day), Block::Form(form), Block::link(PATH, "Pilih berkas lain")])
 }
 
-fn loaded_page(visitor: &Visitor, Loaded { region, defined, warnings }: &Loaded) -> Response {
+async fn loaded_page(visitor: &Visitor, Loaded { region, defined, warnings }: &Loaded) -> Response {
     let mut blocks = vec![if defined.created + defined.changed == 0 {
         Block::text("Semuanya sudah tersimpan; tidak ada yang berubah.")
     } else {
@@ -199,6 +199,7 @@ fn loaded_page(visitor: &Visitor, Loaded { region, defined, warnings }: &Loaded)
     blocks.extend(warnings.iter().map(|text| Block::Warning(worded(text))));
     blocks.push(Block::Button(Link::new(format!("/meja/kartu?wilayah={region}"), "Berikutnya: cetak kartu")));
     // The load may have begun a rehearsal.
-    Frame { is_rehearsal: None, ..Frame::signed_in("Pemilihan dimuat", visitor) }
+    let is_rehearsal = visitor.client.status().await.ok().map(|status| status.value.rehearsal.is_some());
+    Frame { is_rehearsal, ..Frame::signed_in("Pemilihan dimuat", visitor) }
         .page(vec![Section::new("", blocks)])
 }

@@ -86,13 +86,14 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
     } else {
         vec![Block::warning("Formulir ini tidak punya foto. Baca dari formulir kertas atau salinan saksi.")]
     };
+    let reading = if tally.state == "disputed" { "Bacaan penentu" } else { "Bacaan kedua" };
     let sections = vec![
         Section::new("Foto formulir", source).on(Side::Photo),
-        Section::new("Bacaan kedua", vec![Block::Text(text), Block::Form(form), Block::Links(links)])
+        Section::new(reading, vec![Block::Text(text), Block::Form(form), Block::Links(links)])
             .on(Side::Numbers),
     ];
     frame.notice = notice.map(Notice::error).or(frame.notice);
-    let heading = format!("Bacaan kedua: {}", frame.title);
+    let heading = format!("{reading}: {}", frame.title);
     frame::page_with_script(frame, &heading, sections)
 }
 

@@ -109,6 +109,8 @@ async fn page_for_a_second_reading_hides_the_stored_numbers() {
     assert!(page.text.contains("Dua bacaan tidak sesuai pada: 1. Paslon 1"), "{}", page.text);
 
     let mut third = signed_in(&world, "pembaca-tiga").await;
+    let blind = third.get(&format!("/meja/formulir/ppwp/{STATION}/baca")).await;
+    assert!(blind.text.contains("Bacaan penentu: "), "{}", blind.text);
     let decides = confirmed(&mut third, &other).await;
     let address = format!("/meja/formulir/ppwp/{SECOND}/baca?pesan=menentukan");
     assert_eq!(decides.header("location"), address, "{decides:?}");
