@@ -1,13 +1,14 @@
 //! Removes the metadata of a PDF: its information dictionary, XMP, the authors of annotations, earlier revisions, and the
 //! EXIF of embedded JPEGs. Pages and pixels stay as they are.
 
+use std::collections::BTreeSet;
 use std::io::{Read as _, Write as _};
 
 use flate2::Compression;
 use flate2::read::ZlibDecoder;
 use flate2::write::ZlibEncoder;
 use lopdf::xref::XrefType;
-use lopdf::{Dictionary, Document, Object, Stream};
+use lopdf::{DecompressError, Dictionary, Document, Error, Object, Stream};
 use memchr::memmem::find;
 use tally::units::to_u64;
 
@@ -18,9 +19,12 @@ const KEYS: [&[u8]; 4] = [b"Info", b"Metadata", b"PieceInfo", b"Author"];
 /// A JPEG that the PDF has compressed once more may be this many times as large. The largest upload then stays
 /// within the memory that is reserved for its check.
 const JPEG_GROWTH_MAX: u64 = 10;
+/// Maximum decompressed size of the drawing instructions of all pages together.
+const DRAWING_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Writes the document again without its metadata. `None` if `bytes`, from which it was parsed, has none.
 pub(super) fn remove(mut document: Document, bytes: &[u8]) -> Result<Option<Vec<u8>>, DocumentFault> {
+    refuse_inline_jpegs(&document)?;
     // An update leaves the replaced objects in the file, where the parser does not see them.
     let mut is_changed = find(bytes, b"/Prev").is_some() || document.trailer.has(b"Info");
     for object in document.objects.values_mut() {
@@ -37,6 +41,29 @@ pub(super) fn remove(mut document: Document, bytes: &[u8]) -> Result<Option<Vec<
     let mut cleaned = Vec::with_capacity(bytes.len());
     document.save_to(&mut cleaned).map_err(|_| DocumentFault::Unreadable)?;
     Ok(Some(cleaned))
+}
+
+/// A JPEG among a page's drawing instructions is no object, so [`clean`] does not reach it.
+fn refuse_inline_jpegs(document: &Document) -> Result<(), DocumentFault> {
+    let pages: BTreeSet<_> = document.page_iter().flat_map(|page| document.get_page_contents(page)).collect();
+    let mut left = DRAWING_BYTES_MAX;
+    for (id, object) in &document.objects {
+        let Object::Stream(stream) = object else { continue };
+        let is_form = stream.dict.get(b"Subtype").and_then(Object::as_name).is_ok_and(|name| name == b"Form");
+        if !(pages.contains(id) || is_form || stream.dict.has(b"PatternType")) {
+            continue;
+        }
+        let drawing = stream.get_plain_content_with_limit(left).map_err(|error| {
+            let is_large = matches!(error, Error::Decompress(DecompressError::MemoryLimitExceeded { .. }));
+            if is_large { DocumentFault::Excessive } else { DocumentFault::Opaque }
+        })?;
+        left = left.saturating_sub(drawing.len());
+        // The filter is called `DCT` or `DCTDecode`.
+        if find(&drawing, b"/DCT").is_some() {
+            return Err(DocumentFault::Metadata);
+        }
+    }
+    Ok(())
 }
 
 /// Returns whether the object changed. The inspection has limited the depth.

@@ -216,3 +216,28 @@ fn image_with_unreachable_metadata_is_refused() {
         assert_eq!(clean(with_image(filter, image).into()), Err(DocumentFault::Metadata), "{filter}");
     }
 }
+
+#[test]
+fn inline_jpeg_is_refused_and_other_inline_images_are_not() {
+    let drawing = |filter: &str, image: &[u8]| {
+        [format!("BI /W 64 /H 64 /BPC 8 /CS /RGB {filter} ID ").as_bytes(), image, b" EI"].concat()
+    };
+    let page = |drawing: &[u8]| {
+        let objects = [
+            b"<</Type /Catalog /Pages 2 0 R>>".to_vec(),
+            b"<</Type /Pages /Kids [3 0 R] /Count 1>>".to_vec(),
+            b"<</Type /Page /Parent 2 0 R /MediaBox [0 0 595 842] /Contents [4 0 R]>>".to_vec(),
+            stream("/Filter /FlateDecode", &packed(drawing)),
+        ];
+        document(&objects, "")
+    };
+    for filter in ["/F /DCT", "/Filter /DCTDecode", "/F [/A85 /DCT]"] {
+        let drawing = drawing(filter, &jpegs().1);
+        for bytes in [page(&drawing), with("/Cap 5 0 R", &[stream("/Subtype /Form", &drawing)])] {
+            assert_eq!(clean(bytes.into()), Err(DocumentFault::Metadata), "{filter}");
+        }
+    }
+    let plain = page(&drawing("", &[7; 64 * 64 * 3]));
+    assert_eq!(clean(plain.clone().into()).unwrap(), plain);
+    assert_eq!(clean(page(&vec![b' '; 33 << 20]).into()), Err(DocumentFault::Excessive));
+}
