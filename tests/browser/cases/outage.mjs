@@ -3,7 +3,7 @@
 import { rmSync, symlinkSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { numbers } from "../phone.mjs";
-import { equal } from "../stage.mjs";
+import { equal, until } from "../stage.mjs";
 import { add, opened, picture } from "./photos.mjs";
 
 const OUTAGE_MS = 600_000;
@@ -25,7 +25,14 @@ async function outage(stage) {
     await phone.receipt();
     waits.push(Date.now() - sent);
   }
-  const count = async (wanted) => (await Promise.all(stage.stations.map((station) => stage.station(0, stage.officer, "ppwp", station)))).filter(wanted).length;
+  async function count(wanted) {
+    const forms = {};
+    for (const station of stage.stations) {
+      // A node that is busy with fifty photos may refuse a read.
+      await until(`the form of ${station}`, async () => (forms[station] = await stage.station(0, stage.officer, "ppwp", station)));
+    }
+    return Object.values(forms).filter(wanted).length;
+  }
   await pause(Math.max(0, began + OUTAGE_MS - Date.now()));
   equal(await count((form) => form.revision === 1 && form.attachments.length === 0), stage.stations.length, "forms without photos");
   symlinkSync(stage.scanner.socket, stage.scanner.link);
