@@ -70,6 +70,14 @@
   // Older browsers do not unfold the target of a link.
   document.querySelector(":target")?.closest("details")?.setAttribute("open", "");
 
+  // Television shows a long ballot in parts, ten seconds each.
+  let turn = 0;
+  if (document.querySelector(".screen")) setInterval(() => {
+    const parts = document.querySelectorAll(".parts section");
+    turn = turn + 1 < parts.length ? turn + 1 : 0;
+    document.querySelector(".parts")?.scrollTo(0, parts[turn].offsetTop);
+  }, 10_000);
+
   const base = Number(document.body.dataset.pollMs);
   if (!base) return;
   // Older responses to ignore in a row. One node may lag; all of them lag only after a restore.

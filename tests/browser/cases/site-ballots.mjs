@@ -54,8 +54,9 @@ function enlarge() {
 
 /** The parts of the television page that overlap another, or leave the screen. */
 function collisions() {
-  const parts = [...document.querySelectorAll(".head > *, .lead, #garis, .foot, .standings :is(.number, img, .who, .bar, .got > *)")];
   const box = (part) => part.getBoundingClientRect();
+  const shown = [...document.querySelectorAll(".parts section")].find((part) => Math.abs(box(part).top - box(part.closest(".parts")).top) < 2);
+  const parts = [...document.querySelectorAll(".head > *, .lead, #garis, .foot"), ...shown.querySelectorAll(".number, img, .who, .bar, .got > *, .note")];
   const screen = box(document.querySelector(".screen"));
   const overlap = (one, other) => Math.min(one.right, other.right) - Math.max(one.left, other.left) > 1 && Math.min(one.bottom, other.bottom) - Math.max(one.top, other.top) > 1;
   const collides = (part) => parts.some((other) => other.parentNode !== part.parentNode && overlap(box(part), box(other)));
@@ -63,11 +64,22 @@ function collisions() {
   return parts.filter((part) => collides(part) || isOutside(part)).map((part) => part.outerHTML.slice(0, 80));
 }
 
+/** The ballot numbers that a viewer sees now. */
+function numbersOnScreen() {
+  const isSeen = (number) => {
+    const { left, top, width, height } = number.getBoundingClientRect();
+    return document.elementFromPoint(left + width / 2, top + height / 2) === number;
+  };
+  return [...document.querySelectorAll("#suara .number")].filter(isSeen).map((number) => Number(number.textContent));
+}
+
 async function televisionHoldsAnyBallot(stage) {
   await amend(stage, { action: "begin_rehearsal" });
   const reader = await stage.reader({ width: 1280, height: 720 });
   const { page } = reader;
-  for (const count of [2, 4, 5, 8, 18, 24, 30]) {
+  await page.clock.install({ time: 0 });
+  await page.clock.pauseAt(3_600_000);
+  for (const count of [2, 4, 5, 8, 18, 24, 25, 54]) {
     const id = `uji-${count}`;
     await define(stage, id, count, `/layar/${id}/0`);
     await report(stage, id, count, `/layar/${id}/0`);
@@ -78,9 +90,14 @@ async function televisionHoldsAnyBallot(stage) {
     await reader.open(`/layar/${id}/0`);
     await page.evaluate(enlarge);
     await keep(reader, id);
-    equal(await page.evaluate(collisions), [], `collisions among ${count} contestants`);
-    equal(await page.locator("#suara li").count(), Math.min(count, 24), "rows");
-    equal((await page.locator("#per").textContent()).includes("6 peserta lain"), count === 30, "the note on omitted contestants");
+    const seen = [];
+    for (let part = 0; part <= Math.ceil(count / 24); part += 1) {
+      equal(await page.evaluate(collisions), [], `collisions among ${count} contestants`);
+      seen.push(await page.evaluate(numbersOnScreen));
+      await page.clock.runFor(10_000);
+    }
+    equal(seen.pop(), seen[0], "the first part after the last");
+    equal(seen.flat(), Array.from({ length: count }, (_, place) => place + 1), "the contestants of all parts");
     equal(await page.locator(".head").getByText("LATIHAN").isVisible(), true, "the rehearsal's badge");
   }
   await reader.close();

@@ -1,7 +1,7 @@
 //! A region's result as a PNG, for link previews.
 //!
 //! The footer gets as many lines as the progress and the notices need. The bars share the space that is left, in
-//! up to three columns. If they do not all fit, the picture says how many it leaves out.
+//! columns. A long ballot gets a larger picture of the same shape, so that no contestant is left out.
 
 use api_reads::notices::NoticeKind;
 use api_reads::ports::ReadError;
@@ -9,17 +9,15 @@ use bytes::Bytes;
 use image::Rgb;
 
 use super::canvas::{Canvas, DEMO, INK, PAPER, Pen, QUIET, TRACK, rgb};
-use super::options::{NO_COMMON_BALLOT, OptionLine, omission};
-use super::preview::previewed;
+use super::options::{NO_COMMON_BALLOT, OptionLine};
 use super::summary::Summary;
 
 /// The picture has the 1.91:1 aspect ratio of link previews. Apps display previews at a small size, so a low resolution
-/// is enough.
+/// is enough for a short ballot.
 const WIDTH: u32 = 720;
 const HEIGHT: u32 = 378;
 const MARGIN: u32 = 28;
-const RIGHT: u32 = WIDTH - MARGIN;
-const BAR_WIDTH: u32 = RIGHT - MARGIN;
+const BAR_WIDTH: u32 = WIDTH - 2 * MARGIN;
 const HEADER_HEIGHT: u32 = 84;
 const LOGO_SIDE: u32 = 64;
 const FOOTER_LINE: u32 = 24;
@@ -29,14 +27,56 @@ const FOOTER_PADDING: u32 = 14;
 const ROW_HEIGHT_MIN: u32 = 24;
 const ROW_HEIGHT_EASY: u32 = 32;
 const ROW_HEIGHT_MAX: u32 = 70;
-/// A fourth column would leave no space for names.
-const COLUMNS_MAX: u32 = 3;
+/// The columns of the smallest picture. A fourth would leave no space for names.
+const COLUMNS: u32 = 3;
 const COLUMN_GAP: u32 = 18;
 /// The space above the first row and below the last one.
 const ROWS_PADDING: u32 = 4;
 
 const BRAND: Rgb<u8> = Rgb([0x12, 0x46, 0x4f]);
 const NOTICE: Rgb<u8> = Rgb([0xfd, 0xf3, 0xd8]);
+
+/// The size of a picture with room for a number of columns, and the lines of its footer.
+struct Layout {
+    width: u32,
+    height: u32,
+    columns: u32,
+    footer: Vec<(Pen, String)>,
+}
+
+impl Layout {
+    /// The smallest that holds all contestants.
+    fn of(summary: &Summary) -> Self {
+        let mut layout = Self::with_columns(summary, COLUMNS);
+        while ((layout.space() / ROW_HEIGHT_MIN * layout.columns) as usize) < summary.options.len() {
+            layout = Self::with_columns(summary, layout.columns + 1);
+        }
+        layout
+    }
+
+    fn with_columns(summary: &Summary, columns: u32) -> Self {
+        let width = WIDTH / COLUMNS * columns;
+        Self {
+            width,
+            height: HEIGHT / COLUMNS * columns,
+            columns,
+            footer: footer(summary, width - 2 * MARGIN),
+        }
+    }
+
+    const fn right(&self) -> u32 {
+        self.width - MARGIN
+    }
+
+    fn footer_top(&self) -> u32 {
+        self.height.saturating_sub(self.footer.iter().map(|_| FOOTER_LINE).sum::<u32>() + FOOTER_PADDING)
+    }
+
+    /// The height that is left for the rows.
+    fn space(&self) -> u32 {
+        self.footer_top().saturating_sub(HEADER_HEIGHT + 2 * ROWS_PADDING)
+    }
+}
 
 /// The rectangle of one option.
 #[derive(Clone, Copy)]
@@ -71,66 +111,63 @@ fn draw_option(
     canvas.fill((left, top + size), (length, bar_height), rgb(&option.color));
 }
 
-/// Draws the options between the header and the y coordinate `bottom`, column by column.
-fn draw_options(canvas: &mut Canvas, summary: &Summary, bottom: u32) {
-    let top = HEADER_HEIGHT + ROWS_PADDING;
-    let mut space = bottom.saturating_sub(top + ROWS_PADDING);
-    let capacity = |space: u32| (space / ROW_HEIGHT_MIN * COLUMNS_MAX) as usize;
-    let all = summary.options.len();
-    if all == 0 || all > capacity(space) {
-        space = space.saturating_sub(ROW_HEIGHT_MIN);
-        let note = omission(all, capacity(space)).unwrap_or_else(|| NO_COMMON_BALLOT.to_owned());
-        let baseline = top + if all == 0 { space / 2 } else { space } + ROW_HEIGHT_MIN * 3 / 4;
-        canvas.write((MARGIN, baseline, RIGHT), Pen::regular(24, QUIET), &note);
+/// Draws the options between the header and the footer, column by column.
+fn draw_options(canvas: &mut Canvas, summary: &Summary, layout: &Layout) {
+    let (top, space) = (HEADER_HEIGHT + ROWS_PADDING, layout.space());
+    if summary.options.is_empty() {
+        let baseline = top + space / 2 + ROW_HEIGHT_MIN / 4;
+        canvas.write((MARGIN, baseline, layout.right()), Pen::regular(24, QUIET), NO_COMMON_BALLOT);
     }
-    let options = previewed(&summary.options, capacity(space));
-    let count = u32::try_from(options.len()).unwrap_or(u32::MAX).max(1);
+    let count = u32::try_from(summary.options.len()).unwrap_or(u32::MAX).max(1);
     let is_easy = |columns: &u32| count.div_ceil(*columns) * ROW_HEIGHT_EASY <= space;
-    let columns = (1..COLUMNS_MAX).find(is_easy).unwrap_or(COLUMNS_MAX);
+    let columns = (1..layout.columns).find(is_easy).unwrap_or(layout.columns);
     let rows = count.div_ceil(columns);
-    let (step, height) = ((BAR_WIDTH + COLUMN_GAP) / columns, (space / rows).min(ROW_HEIGHT_MAX));
-    for (position, option) in (0..).zip(options) {
+    let (step, height) =
+        ((layout.right() - MARGIN + COLUMN_GAP) / columns, (space / rows).min(ROW_HEIGHT_MAX));
+    for (position, option) in (0..).zip(&summary.options) {
         let (left, top) = (MARGIN + position / rows * step, top + position % rows * height);
         draw_option(canvas, Cell { left, top, width: step - COLUMN_GAP, height }, option, summary.axis.scale);
     }
 }
 
-/// Draws the progress and the notices, and returns the y coordinate of the footer's top.
-fn draw_footer(canvas: &mut Canvas, summary: &Summary) -> u32 {
+/// The progress and the notices, in lines of at most `width` pixels.
+fn footer(summary: &Summary, width: u32) -> Vec<(Pen, String)> {
     let time = summary.time.as_deref().unwrap_or("belum ada formulir");
     let texts = [
         (Pen::bold(25, INK), format!("{}, {time}", summary.progress.sentence())),
         (Pen::regular(24, QUIET), summary.frame.caveat()),
     ];
-    let wrapped =
-        texts.map(|(pen, text)| pen.wrap(&text, BAR_WIDTH).into_iter().map(move |line| (pen, line)));
+    let wrapped = texts.map(|(pen, text)| pen.wrap(&text, width).into_iter().map(move |line| (pen, line)));
     // One line only: a long name must not displace the bars.
     let imprint = summary.frame.imprint().map(|imprint| (Pen::regular(24, INK), imprint));
-    let lines: Vec<(Pen, String)> = wrapped.into_iter().flatten().chain(imprint).collect();
-    let height = lines.iter().map(|_| FOOTER_LINE).sum::<u32>() + FOOTER_PADDING;
-    let top = HEIGHT.saturating_sub(height);
-    canvas.fill((0, top), (WIDTH, HEIGHT), NOTICE);
-    for (number, (pen, line)) in (1..).zip(lines) {
-        canvas.write((MARGIN, top + 2 + number * FOOTER_LINE, RIGHT), pen, &line);
+    wrapped.into_iter().flatten().chain(imprint).collect()
+}
+
+fn draw_footer(canvas: &mut Canvas, layout: &Layout) {
+    let top = layout.footer_top();
+    canvas.fill((0, top), (layout.width, layout.height), NOTICE);
+    for (number, (pen, line)) in (1..).zip(&layout.footer) {
+        canvas.write((MARGIN, top + 2 + number * FOOTER_LINE, layout.right()), *pen, line);
     }
-    top
 }
 
 pub(super) fn draw(summary: &Summary) -> Canvas {
-    let mut canvas = Canvas::new(WIDTH, HEIGHT);
-    canvas.fill((0, 0), (WIDTH, HEADER_HEIGHT), BRAND);
-    let mut right = RIGHT;
+    let layout = Layout::of(summary);
+    let (width, edge) = (layout.width, layout.right());
+    let mut canvas = Canvas::new(width, layout.height);
+    canvas.fill((0, 0), (width, HEADER_HEIGHT), BRAND);
+    let mut right = edge;
     // Mark a demo or a rehearsal in the header too, in case an app crops the footer.
     if summary.frame.demo.is_some() {
         right -= 150;
-        canvas.fill((right + 10, 0), (WIDTH, HEADER_HEIGHT), DEMO);
-        canvas.write((right, 44, RIGHT), Pen::bold(50, PAPER).flush_right(), "DEMO");
-        canvas.write((right, 68, RIGHT), Pen::regular(24, PAPER).flush_right(), "angka rekaan");
+        canvas.fill((right + 10, 0), (width, HEADER_HEIGHT), DEMO);
+        canvas.write((right, 44, edge), Pen::bold(50, PAPER).flush_right(), "DEMO");
+        canvas.write((right, 68, edge), Pen::regular(24, PAPER).flush_right(), "angka rekaan");
     } else if summary.frame.notices.has(NoticeKind::Rehearsal) {
         right -= 210;
-        canvas.fill((right + 10, 0), (WIDTH, HEADER_HEIGHT), NOTICE);
-        canvas.write((right, 44, RIGHT), Pen::bold(44, INK).flush_right(), "LATIHAN");
-        canvas.write((right, 68, RIGHT), Pen::regular(24, INK).flush_right(), "bukan hasil");
+        canvas.fill((right + 10, 0), (width, HEADER_HEIGHT), NOTICE);
+        canvas.write((right, 44, edge), Pen::bold(44, INK).flush_right(), "LATIHAN");
+        canvas.write((right, 68, edge), Pen::regular(24, INK).flush_right(), "bukan hasil");
     }
     let mut left = MARGIN;
     if let Some(logo) = &summary.frame.organiser.logo {
@@ -139,8 +176,8 @@ pub(super) fn draw(summary: &Summary) -> Canvas {
     }
     canvas.write((left, 30, right), Pen::regular(25, PAPER), &summary.contest_name);
     canvas.write((left, 66, right), Pen::bold(42, PAPER), &summary.name);
-    let bottom = draw_footer(&mut canvas, summary);
-    draw_options(&mut canvas, summary, bottom);
+    draw_footer(&mut canvas, &layout);
+    draw_options(&mut canvas, summary, &layout);
     canvas
 }
 

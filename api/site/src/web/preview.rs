@@ -9,11 +9,6 @@ use super::options::{self, OptionLine};
 const PREVIEW_OPTIONS_MAX: usize = 4;
 const PREVIEW_NAME_CHARS_MAX: usize = 36;
 
-/// The `count_max` options with the most votes, in the order of the ballot.
-pub(super) fn previewed(options: &[OptionLine], count_max: usize) -> Vec<&OptionLine> {
-    options::most_voted(options.iter().collect(), count_max, |option| option.count)
-}
-
 /// Truncates `text` to `chars_max` characters. A truncated text ends in "...".
 fn shortened(text: &str, chars_max: usize) -> String {
     if text.chars().count() <= chars_max {
@@ -25,7 +20,8 @@ fn shortened(text: &str, chars_max: usize) -> String {
 
 /// The preview's text and picture. The layout adds the notices to the text.
 pub(super) fn of(standing: &Standing, options: &[OptionLine], site_url: &str) -> Preview {
-    let named = previewed(options, PREVIEW_OPTIONS_MAX).into_iter().filter(|option| option.count > 0);
+    let named = options::most_voted(options.iter().collect(), PREVIEW_OPTIONS_MAX, |option| option.count);
+    let named = named.into_iter().filter(|option| option.count > 0);
     let shares = named.map(|option| {
         let name = shortened(&option.short_name, PREVIEW_NAME_CHARS_MAX);
         format!(" {}. {name}: {}.", option.number, option.percent)

@@ -4,10 +4,10 @@ use api_reads::notices::NoticeKind;
 use askama::Template;
 
 use super::frame::Frame;
-use super::options;
+use super::options::{self, OptionLine};
 use super::summary::Summary;
 
-/// Maximum number of contestants that the page for television shows: the 24 parties of Aceh. More would be illegible.
+/// Maximum number of contestants that television shows at once: the 24 parties of Aceh. More would be illegible.
 const SCREEN_OPTIONS_MAX: usize = 24;
 
 /// The page for an iframe. Its notices come first, because the other site may cut off its end.
@@ -30,14 +30,17 @@ impl EmbedPage {
 pub(super) struct ScreenPage {
     frame: Frame,
     region: Summary,
-    /// Says how many contestants did not fit on the screen.
-    others: Option<String>,
 }
 
 impl ScreenPage {
-    pub(super) fn of(mut region: Summary) -> Self {
-        let others = options::omission(region.options.len(), SCREEN_OPTIONS_MAX);
-        region.options = options::most_voted(region.options, SCREEN_OPTIONS_MAX, |option| option.count);
-        Self { frame: Frame { preview: None, ..region.frame.clone() }, region, others }
+    pub(super) fn of(region: Summary) -> Self {
+        Self { frame: Frame { preview: None, ..region.frame.clone() }, region }
+    }
+
+    /// The contestants in parts of similar length, which the screen shows in turn.
+    fn parts(&self) -> Vec<&[OptionLine]> {
+        let options = &self.region.options;
+        let count = options.len().div_ceil(SCREEN_OPTIONS_MAX).max(1);
+        options.chunks(options.len().div_ceil(count).max(1)).collect()
     }
 }

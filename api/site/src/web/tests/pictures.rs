@@ -39,8 +39,8 @@ fn summary(count: u32) -> Summary {
 }
 
 #[test]
-fn picture_shows_each_contestant_or_counts_the_omitted() {
-    for count in [2, 4, 5, 7, 18, 24, 54] {
+fn picture_shows_each_contestant_and_keeps_its_shape() {
+    for count in [2, 4, 5, 7, 18, 24, 54, 200] {
         let summary = summary(count);
         let texts = picture::draw(&summary).texts;
         let is_drawn = |option: &&crate::web::options::OptionLine| {
@@ -48,10 +48,10 @@ fn picture_shows_each_contestant_or_counts_the_omitted() {
             texts.windows(2).any(|pair| pair[0].starts_with(&name) && pair[1] == option.percent)
         };
         let drawn = summary.options.iter().filter(is_drawn).count();
-        let note = texts.iter().find_map(|text| text.strip_suffix(" peserta lain tidak ditampilkan"));
-        let omitted: usize = note.map_or(0, |count| count.parse().unwrap());
-        assert_eq!(drawn + omitted, summary.options.len(), "{texts:?}");
-        assert!(count > 18 || omitted == 0, "{texts:?}");
+        assert_eq!(drawn, count as usize, "{texts:?}");
+        let picture = image::load_from_memory(&picture::png(&summary).unwrap()).unwrap();
+        assert_eq!(picture.width() * 378, picture.height() * 720);
+        assert_eq!(picture.width() == 720, count <= 18, "{count}");
     }
 }
 
