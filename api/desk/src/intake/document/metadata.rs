@@ -9,10 +9,12 @@ use flate2::read::ZlibDecoder;
 use flate2::write::ZlibEncoder;
 use lopdf::xref::XrefType;
 use lopdf::{DecompressError, Dictionary, Document, Error, Object, Stream};
+use memchr::memchr_iter;
 use memchr::memmem::find;
 use tally::units::to_u64;
 
 use super::DocumentFault;
+use super::tokens::name_at;
 
 /// Keys whose values describe the file, its author or the program that wrote it.
 const KEYS: [&[u8]; 4] = [b"Info", b"Metadata", b"PieceInfo", b"Author"];
@@ -49,8 +51,9 @@ fn refuse_inline_jpegs(document: &Document) -> Result<(), DocumentFault> {
     let mut left = DRAWING_BYTES_MAX;
     for (id, object) in &document.objects {
         let Object::Stream(stream) = object else { continue };
+        // Forms and patterns are drawings too. Both should state their bounds.
         let is_form = stream.dict.get(b"Subtype").and_then(Object::as_name).is_ok_and(|name| name == b"Form");
-        if !(pages.contains(id) || is_form || stream.dict.has(b"PatternType")) {
+        if !(pages.contains(id) || is_form || stream.dict.has(b"BBox") || stream.dict.has(b"PatternType")) {
             continue;
         }
         let drawing = stream.get_plain_content_with_limit(left).map_err(|error| {
@@ -58,12 +61,26 @@ fn refuse_inline_jpegs(document: &Document) -> Result<(), DocumentFault> {
             if is_large { DocumentFault::Excessive } else { DocumentFault::Opaque }
         })?;
         left = left.saturating_sub(drawing.len());
-        // The filter is called `DCT` or `DCTDecode`.
-        if find(&drawing, b"/DCT").is_some() {
+        if names_jpeg_filter(&drawing) {
             return Err(DocumentFault::Metadata);
         }
     }
     Ok(())
+}
+
+/// A text may have `/DCT` too, the usual abbreviation of the final list of candidates. A filter follows its key, perhaps
+/// after other filters.
+fn names_jpeg_filter(drawing: &[u8]) -> bool {
+    let mut is_filter = false;
+    memchr_iter(b'/', drawing).any(|offset| {
+        match name_at(drawing, offset + 1).0.as_slice() {
+            b"DCT" | b"DCTDecode" => return is_filter,
+            b"F" | b"Filter" => is_filter = true,
+            b"A85" | b"AHx" | b"Fl" | b"LZW" | b"RL" => {}
+            name => is_filter &= name.ends_with(b"Decode"),
+        }
+        false
+    })
 }
 
 /// Returns whether the object changed. The inspection has limited the depth.

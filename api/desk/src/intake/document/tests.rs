@@ -231,13 +231,17 @@ fn inline_jpeg_is_refused_and_other_inline_images_are_not() {
         ];
         document(&objects, "")
     };
-    for filter in ["/F /DCT", "/Filter /DCTDecode", "/F [/A85 /DCT]"] {
+    for filter in ["/F /DCT", "/Filter /DCTDecode", "/F [/A85 /DCT]", "/F /D#43T"] {
         let drawing = drawing(filter, &jpegs().1);
-        for bytes in [page(&drawing), with("/Cap 5 0 R", &[stream("/Subtype /Form", &drawing)])] {
+        let forms = ["/Subtype /Form", "/Subtype 9 0 R /BBox [0 0 1 1]", "/PatternType 1"];
+        let forms = forms.map(|dictionary| with("/Cap 5 0 R", &[stream(dictionary, &drawing)]));
+        for bytes in forms.into_iter().chain([page(&drawing)]) {
             assert_eq!(clean(bytes.into()), Err(DocumentFault::Metadata), "{filter}");
         }
     }
-    let plain = page(&drawing("", &[7; 64 * 64 * 3]));
+    let plain = page(
+        &[b"BT /F1 9 Tf (SK 12/DCT/2024, DCS/DCT) Tj ET ".to_vec(), drawing("", &[7; 64 * 64 * 3])].concat(),
+    );
     assert_eq!(clean(plain.clone().into()).unwrap(), plain);
     assert_eq!(clean(page(&vec![b' '; 33 << 20]).into()), Err(DocumentFault::Excessive));
 }
