@@ -4,7 +4,8 @@
 
 use std::sync::Arc;
 
-use api_contract::client::Transport;
+use api_contract::client::{ClientError, Transport};
+use api_contract::dto::amendments::AmendmentEntry;
 use api_contract::dto::master::Defined;
 use api_contract::dto::organiser::OrganiserBody;
 use serde::Serialize;
@@ -26,6 +27,15 @@ pub trait Commands: std::fmt::Debug + Send + Sync {
     /// `rakit organiser`. An empty `logo` removes the stored one.
     fn organiser(&self, session: &Session, texts: OrganiserBody, logo: Option<Vec<u8>>)
     -> Result<(), String>;
+    /// One step of `rakit stations` or `rakit contests`. Returns its notes on what follows.
+    /// A repeated `key` changes nothing.
+    fn amend(
+        &self,
+        session: &Session,
+        key: [u8; 16],
+        reason: &str,
+        amendment: AmendmentEntry,
+    ) -> Result<Vec<String>, ClientError>;
 }
 
 pub struct Session {

@@ -177,6 +177,13 @@ async function amends(stage, page, contest) {
   await link(page, SECOND).click();
   await step("tarik", "Tarik TPS", "Pulihkan TPS");
   await judged(page, "tps");
+  await step("pulihkan", "Pulihkan TPS", "Tarik TPS");
+  await page.getByLabel("Digabung ke").fill(FIRST);
+  await page.locator("#f-alasantarik").fill("Keputusan KPU nomor 13");
+  await button(page, "Tarik TPS").click();
+  await shows(page, `Muat jumlah pemilih ${FIRST} yang baru dengan Unggah berkas`);
+  await link(page, "Lanjut").click();
+  await button(page, "Pulihkan TPS").waitFor();
   await link(page, "Data").click();
   await link(page, contest.id).click();
   await page.locator("#f-batalkan").selectOption({ index: 5 });

@@ -3,20 +3,18 @@
 //! Each step is one amendment with a public reason. Its page names what it applies to, and says what follows.
 
 use api_contract::ballot::ballot;
-use api_contract::client::Call;
-use api_contract::dto::amendments::{AmendmentEntry, AmendmentsBody};
+use api_contract::dto::amendments::AmendmentEntry;
 use api_contract::dto::catalog::ContestPage;
-use api_contract::dto::master::Defined;
 use api_contract::dto::results::ResultsPage;
 use api_contract::dto::stations::StationPage;
 use api_contract::dto::text::grouped;
-use api_contract::routes::OfficerCall;
 use axum::extract::Path;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use tally::election;
 use tally::region::StationCode;
 
 use super::blocks::{Block, Field, Form, Kind, Section};
+use super::commands;
 use super::failure::{Failure, optional};
 use super::frame::Frame;
 use super::session::FormPost;
@@ -42,11 +40,19 @@ fn step(
     Section::new(button, vec![Block::text(consequence), Block::Form(form)])
 }
 
-async fn amend(posted: &FormPost, amendment: AmendmentEntry) -> Result<(), Failure> {
-    let body = AmendmentsBody { reason: posted.text("alasan").to_owned(), amendments: vec![amendment] };
-    let call = Call::of(OfficerCall::AmendMasterData, &[]).with_json(&body)?.with_key(posted.key()?)?;
-    posted.visitor.client.call::<Defined>(&call).await?;
-    Ok(())
+/// Runs the step, and returns to `address`. The command's notes come first, if it has any.
+async fn amend(posted: &FormPost, amendment: AmendmentEntry, address: &str) -> Result<Response, Failure> {
+    let (key, reason) = (posted.key()?.into_bytes(), posted.text("alasan").to_owned());
+    let amended = commands::call(&posted.visitor, move |commands, session| {
+        commands.amend(session, key, &reason, amendment)
+    });
+    let notes = amended.await??;
+    if notes.is_empty() {
+        return Ok(Redirect::to(address).into_response());
+    }
+    let notes = notes.iter().map(|note| Block::Warning(commands::worded(note)));
+    let blocks = notes.chain([Block::link(address, "Lanjut")]).collect();
+    Ok(Frame::signed_in("Perubahan disimpan", &posted.visitor).page(vec![Section::new("", blocks)]))
 }
 
 /// `GET /meja/ubah/pemilihan/{contest}`.
@@ -126,8 +132,7 @@ pub(super) async fn amend_contest(
         "buka" => AmendmentEntry::RestoreContest { contest },
         _ => return Err(Failure::unreadable()),
     };
-    amend(&posted, amendment).await?;
-    Ok(Redirect::to(&format!("{address}?pesan=data-diubah")).into_response())
+    amend(&posted, amendment, &format!("{address}?pesan=data-diubah")).await
 }
 
 /// A station's code, which may have dots or spaces.
@@ -150,7 +155,7 @@ pub(super) async fn station_page(visitor: Visitor) -> Result<Response, Failure> 
     let mut fields = vec![Field::hidden("kode", &code)];
     match &station.closure {
         None => {
-            let hint = "Kode TPS tujuan, kalau pemilihnya pindah. Muat lagi DPT TPS itu, supaya formulirnya tidak ditahan";
+            let hint = "Kode TPS tujuan, kalau pemilihnya pindah";
             fields.push(Field::new("gabung", "Digabung ke", Kind::Text).optional().with_hint(hint));
             let text = "TPS ini keluar dari semua jumlah, dan formulirnya disisihkan. Ini dapat dipulihkan.";
             sections.push(step(STATION_PATH, ("tarik", "Tarik TPS"), text, fields));
@@ -177,8 +182,7 @@ pub(super) async fn amend_station(posted: FormPost) -> Result<Response, Failure>
         "pulihkan" => AmendmentEntry::RestoreStation { station },
         _ => return Err(Failure::unreadable()),
     };
-    amend(&posted, amendment).await?;
-    Ok(Redirect::to(&address).into_response())
+    amend(&posted, amendment, &address).await
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use super::failure::Failure;
 use super::visitor::Visitor;
 
 /// The flags and commands that messages name, and their place in the back office. A longer text comes before its start.
-const WORDS: [(&str, &str); 24] = [
+const WORDS: [(&str, &str); 26] = [
     (
         "--corrections --reason TEKS --votes-follow number",
         "pilihan \u{ab}Koreksi: suara tetap pada nomor urut\u{bb}",
@@ -21,6 +21,8 @@ const WORDS: [(&str, &str); 24] = [
     ("`rakit setup` atau `rakit contests replace`", "pilihan \u{ab}Pemungutan baru\u{bb}"),
     ("`rakit contests replace`", "pilihan \u{ab}Pemungutan baru\u{bb}"),
     ("`rakit import contests`", "Unggah berkas di halaman Data"),
+    ("`rakit import stations`", "Unggah berkas di halaman Data"),
+    ("`rakit import seats`", "bantuan teknisi server"),
     ("--new-vote", "pilihan \u{ab}Pemungutan baru\u{bb}"),
     ("--coverage whole", "pilihan \u{ab}Lengkap\u{bb}"),
     ("--poll-day", "Hari pemungutan suara"),
@@ -45,18 +47,26 @@ pub(super) fn worded(message: &str) -> String {
 }
 
 /// Runs `command` on a blocking thread. It goes on to its end even if the browser stops waiting.
+pub(super) async fn call<T: Send + 'static>(
+    visitor: &Visitor,
+    command: impl FnOnce(&dyn Commands, &Session) -> T + Send + 'static,
+) -> Result<T, Failure> {
+    visitor.require_super_admin()?;
+    let commands = visitor.commands.clone().ok_or_else(Failure::not_found)?;
+    let token = visitor.client.token().ok_or_else(Failure::signed_out)?;
+    let session = Session { transport: visitor.client.transport(), token };
+    let done = tokio::task::spawn_blocking(move || command(commands.as_ref(), &session)).await;
+    done.map_err(|_| Failure::internal("Pekerjaan ini terhenti. Ulangi: yang sudah tersimpan tetap."))
+}
+
+/// Like [`call`], for long work. It holds one of the exports' slots.
 pub(super) async fn run<T: Send + 'static>(
     visitor: &Visitor,
     command: impl FnOnce(&dyn Commands, &Session) -> Result<T, String> + Send + 'static,
 ) -> Result<T, Failure> {
     visitor.require_super_admin()?;
-    let commands = visitor.commands.clone().ok_or_else(Failure::not_found)?;
-    let token = visitor.client.token().ok_or_else(Failure::signed_out)?;
-    let (session, slot) =
-        (Session { transport: visitor.client.transport(), token }, exports::take_slot(visitor)?);
-    let done = tokio::task::spawn_blocking(move || (command(commands.as_ref(), &session), slot)).await;
-    let (result, _) =
-        done.map_err(|_| Failure::internal("Pekerjaan ini terhenti. Ulangi: yang sudah tersimpan tetap."))?;
+    let slot = exports::take_slot(visitor)?;
+    let (result, _) = call(visitor, move |commands, session| (command(commands, session), slot)).await?;
     result.map_err(|message| Failure::refused(paragraphs(&message)))
 }
 

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use api_contract::dto::amendments::AmendmentEntry;
 use api_contract::dto::catalog::ContestPage;
 use api_contract::dto::contests::Contest;
-use api_contract::dto::seats::{MissingSeats, SeatsPage};
 use api_loading::contests::{check_numbers, kind_warning};
 use clap::{Args, Subcommand};
 use node_client::operator::block_on;
@@ -17,9 +16,6 @@ use node_import::contest_corrections::inherited_marks;
 use node_import::contests_file;
 use node_setup::failure::Failure;
 use node_setup::text;
-use tally::election::Kind;
-use tally::ids::ContestId;
-use tally::region::RegionCode;
 
 use super::super::import::Report;
 use super::{AmendmentArguments, disqualify};
@@ -116,37 +112,17 @@ pub(in crate::cli) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
     block_on(amend(one, amendment, output))
 }
 
-/// Sends the amendment, and reports its effect on the seat estimate of the contest's council.
 async fn amend(one: &OneContest, amendment: AmendmentEntry, output: &Output) -> Result<(), Failure> {
     let client = one.why.client()?;
     let amender = Amender::new(&client, &one.why.reason);
-    let council = council(&amender, &one.contest).await?;
-    let estimate = async || match &council {
-        Some(council) => amender.client.find_current::<SeatsPage>(&format!("seats/{council}")).await,
-        None => Ok(None),
-    };
-    let had_estimate = estimate().await?.is_some();
-    let defined = amender.send(vec![amendment.clone()]).await?;
+    let defined = amender.apply(amendment.clone(), None, output).await?;
     if let AmendmentEntry::RetireContest { contest, successor: Some(successor) } = &amendment
         && defined.changed > 0
     {
         keep_disqualified(&amender, contest, successor).await?;
     }
-    let (after, council) = (estimate().await, council.as_deref().unwrap_or_default());
-    if had_estimate && matches!(after, Ok(None)) {
-        output.warn(&text!(
-            "/kursi/{council} tidak lagi punya perkiraan; muat kursi semua dapilnya dengan `rakit import seats`",
-            "/kursi/{council} has no estimate now; load the seats of all its constituencies with `rakit import seats`"
-        ));
-    }
-    for MissingSeats { contest, .. } in after.iter().flatten().flat_map(|page| &page.missing) {
-        output.warn(&text!(
-            "perkiraan di /kursi/{council} tanpa kursi {contest}, dan halamannya menyebut itu; pulihkan dapil itu, atau muat kursi lagi dengan `rakit import seats`",
-            "the estimate at /kursi/{council} lacks the seats of {contest}, and says so; restore that constituency, or load the seats again with `rakit import seats`"
-        ));
-    }
     Report::of(&defined, Vec::new(), false).print(output);
-    after.map(drop)
+    Ok(())
 }
 
 /// Disqualifies the same persons and parties in the successor. The node does that only where the identifier is the same.
@@ -159,15 +135,4 @@ async fn keep_disqualified(amender: &Amender<'_>, retired: &str, successor: &Con
         Amender::new(amender.client, &reason).send(vec![entry]).await?;
     }
     Ok(())
-}
-
-/// Identifies the council that a contest elects, as `election/region`, for example `pdpr/0`.
-async fn council(amender: &Amender<'_>, contest: &str) -> Result<Option<String>, Failure> {
-    let Some(id) = ContestId::parse(contest) else { return Ok(None) };
-    let page = amender.client.find_current::<ContestPage>(&format!("contests/{id}")).await?;
-    Ok(page.and_then(|ContestPage { contest, .. }| {
-        let level = Kind::of(&contest.kind)?.council?;
-        let region = RegionCode::parse(&contest.region)?.ancestry().find(|above| above.level() == level)?;
-        Some(format!("{}/{region}", contest.kind))
-    }))
 }

@@ -38,7 +38,7 @@ impl AmendmentArguments {
     /// Sends one amendment and prints whether it changed anything.
     async fn amend(&self, amendment: AmendmentEntry, output: &Output) -> Result<(), Failure> {
         let client = self.client()?;
-        let defined = Amender::new(&client, &self.reason).send(vec![amendment]).await?;
+        let defined = Amender::new(&client, &self.reason).apply(amendment, None, output).await?;
         Report::of(&defined, Vec::new(), false).print(output);
         Ok(())
     }

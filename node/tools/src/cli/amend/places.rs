@@ -111,16 +111,7 @@ pub(in crate::cli) fn stations(verb: &StationsVerb, output: &Output) -> Result<(
         match verb {
             StationsVerb::Withdraw { one, merged_into } => {
                 let (station, target) = (one.station.to_string(), merged_into.map(|code| code.to_string()));
-                one.why
-                    .amend(AmendmentEntry::WithdrawStation { station, merged_into: target }, output)
-                    .await?;
-                if let Some(target) = merged_into {
-                    output.note(&text!(
-                        "Muat jumlah pemilih {target} yang baru dengan `rakit import stations`; tanpa itu formulirnya dapat ditahan (R16).",
-                        "Load the new number of voters of {target} with `rakit import stations`, or its form may be held (R16)."
-                    ));
-                }
-                Ok(())
+                one.why.amend(AmendmentEntry::WithdrawStation { station, merged_into: target }, output).await
             }
             StationsVerb::Restore(one) => {
                 one.why

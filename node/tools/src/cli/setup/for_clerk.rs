@@ -1,16 +1,19 @@
-//! Runs `rakit setup` and `rakit organiser` inside a node, for a clerk in the back office.
+//! Runs `rakit setup`, `rakit organiser` and amendments inside a node, for a clerk in the back office.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use api_contract::client::ClientError;
 use api_contract::credentials::code;
+use api_contract::dto::amendments::AmendmentEntry;
 use api_contract::dto::master::Defined;
 use api_contract::dto::organiser::OrganiserBody;
 use api_loading::accounts::AccountRow;
 use api_loading::commands::{self, CardAccounts, CardOrder, Cards, Commands, Loaded, Session};
 use indicatif::ProgressBar;
-use node_client::client::Client;
+use node_client::client::{CallError, Client};
 use node_client::output::Output;
+use node_import::amend::Amender;
 use node_import::codes::{self, CodeStore, Imprint};
 use node_import::organiser::Change;
 use node_import::vote::stations;
@@ -22,6 +25,7 @@ use tally::account::{Role, Scope};
 use tally::region::{Level, RegionCode};
 use texts::{Language, in_language};
 use tokio::runtime::Handle;
+use uuid::Uuid;
 
 use super::files::{Election, Files};
 use super::preview::Preview;
@@ -29,6 +33,8 @@ use super::{contests, store_election, unchanged_accounts};
 
 /// Longest wait for an earlier load, and for one call.
 const PATIENCE: Duration = Duration::from_mins(1);
+/// Longest wait for one call of an amendment.
+const STEP_PATIENCE: Duration = Duration::from_secs(8);
 
 #[derive(Debug, Default)]
 pub struct ClerkCommands {
@@ -36,8 +42,12 @@ pub struct ClerkCommands {
     loading: Mutex<()>,
 }
 
+fn block_on<T>(work: impl Future<Output = T>) -> T {
+    in_language(Language::Indonesian, || Handle::current().block_on(work))
+}
+
 fn run<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, String> {
-    in_language(Language::Indonesian, || Handle::current().block_on(work)).map_err(|failure| failure.text)
+    block_on(work).map_err(|failure| failure.text)
 }
 
 fn read(upload: &commands::Election, output: &Output) -> Result<Election, Failure> {
@@ -116,6 +126,24 @@ impl Commands for ClerkCommands {
         let OrganiserBody { name, contact, officer_term, helpdesk, .. } = texts;
         let change = Change { name, contact, officer_term, helpdesk, logo };
         run(async { change.store(&Client::in_session(session, PATIENCE)).await.map(drop) })
+    }
+
+    fn amend(
+        &self,
+        session: &Session,
+        key: [u8; 16],
+        reason: &str,
+        amendment: AmendmentEntry,
+    ) -> Result<Vec<String>, ClientError> {
+        let (client, output) = (Client::in_session(session, STEP_PATIENCE), Output::silent());
+        let amender = Amender::new(&client, reason);
+        match block_on(Box::pin(amender.apply(amendment, Some(Uuid::from_bytes(key)), &output))) {
+            Ok(_) => Ok(output.notes()),
+            Err(CallError::Problem(problem)) => Err(ClientError::Refused(problem)),
+            Err(CallError::Failure(failure)) => {
+                Err(ClientError::Unavailable { attempts: 1, last: failure.text, problem: None })
+            }
+        }
     }
 }
 
