@@ -21,6 +21,7 @@
 #![forbid(unsafe_code)]
 
 pub mod address;
+mod ancestry;
 mod backlog;
 mod budget;
 mod contests;

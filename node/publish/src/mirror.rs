@@ -98,7 +98,7 @@ impl Mirror {
         let removals = stream::iter(gone).map(async |path| self.bucket.remove(&key(path)).await);
         removals.buffer_unordered(TRANSFERS_MAX).try_collect::<()>().await?;
         self.bucket.remove(PENDING).await?;
-        self.uploaded = Some(version.manifest.clone());
+        (self.uploaded, self.take_over) = (Some(version.manifest.clone()), None);
         Ok(Some(changed.len()))
     }
 
@@ -111,7 +111,8 @@ impl Mirror {
     fn check_succession(&self, shown: &State, next: &State) -> Result<(), Failure> {
         let url = self.bucket.url();
         shown.origin().check_succession(next.origin(), url, self.take_over.as_deref())?;
-        if shown.origin().is_same(next.origin()) && next.index < shown.index {
+        let is_taken_over = self.take_over.as_deref() == Some(shown.origin().name());
+        if shown.origin().is_same(next.origin()) && next.index < shown.index && !is_taken_over {
             return Err(Failure::unavailable(text!(
                 "{url}: isinya lebih baru daripada jawaban simpul, jadi tidak diubah",
                 "{url}: its content is newer than the answers of the nodes, so it stays"

@@ -21,6 +21,11 @@ impl Origin<'_> {
             && self.history.zip(other.history).is_none_or(|(one, other)| one == other)
     }
 
+    /// What `--take-over` names to replace a version by another one of the same cluster.
+    pub(crate) fn name(&self) -> &str {
+        self.history.unwrap_or(self.cluster)
+    }
+
     /// Refuses to replace the version of this origin at `place` by one of `next`.
     pub(crate) fn check_succession(
         self,
@@ -28,9 +33,9 @@ impl Origin<'_> {
         place: impl Display,
         take_over: Option<&str>,
     ) -> Result<(), Failure> {
-        let Self { cluster, epoch, history } = self;
+        let Self { cluster, epoch, .. } = self;
         // A recovery keeps the cluster's identifier, so that must not name its later histories too.
-        let name = history.filter(|_| cluster == next.cluster).unwrap_or(cluster);
+        let name = if cluster == next.cluster { self.name() } else { cluster };
         if self.is_same(next) || take_over == Some(name) {
             return Ok(());
         }

@@ -17,6 +17,7 @@ use tokio::time::Instant;
 
 use super::SiteFiles;
 use super::address::SitePath;
+use super::ancestry::Ancestry;
 use super::backlog::Backlog;
 use super::contests::{CONTESTS, ContestList};
 use super::depth::Depth;
@@ -94,7 +95,7 @@ pub struct Publication {
     memory: Memory,
     backlog: Backlog,
     contests: Option<ContestList>,
-    /// The cluster that the operator has allowed to be replaced.
+    /// The cluster that the operator has allowed to be replaced, by the first version only.
     take_over: Option<String>,
 }
 
@@ -200,7 +201,7 @@ impl Publication {
         stand_ins(&mut draft, &begin, self.site)?;
         let state = self.state(&draft, &begin, &unsettled);
         let (base, report) = finish(&self.directory, draft, state, self.base.as_ref())?;
-        self.base = Some(base);
+        (self.base, self.take_over) = (Some(base), None);
         let full_check_at = if is_full_check { Some(now) } else { self.memory.full_check_at };
         let (releases, master_data_index) = (begin.releases, begin.status.master_data_index);
         self.memory = Memory { full_check_at, releases, master_data_index, unsettled };
@@ -214,7 +215,13 @@ impl Publication {
         let status = self.source.status().await?;
         let origin =
             Origin { cluster: &status.cluster, epoch: status.epoch, history: status.history.as_deref() };
-        let is_same_history = |shown: &State| shown.origin().is_same(origin);
+        let ancestry = match self.base.as_ref().filter(|base| base.manifest.state.origin().is_same(origin)) {
+            Some(base) => Ancestry::of(&self.source, base).await?,
+            None => Ancestry::Continues,
+        };
+        ancestry.check(self.directory.root().display(), origin.name(), self.take_over.as_deref())?;
+        let is_same_history =
+            |shown: &State| ancestry == Ancestry::Continues && shown.origin().is_same(origin);
         if let Some(base) = self.base.as_mut().filter(|base| !is_same_history(&base.manifest.state)) {
             let root = self.directory.root().display();
             base.manifest.state.origin().check_succession(origin, root, self.take_over.as_deref())?;

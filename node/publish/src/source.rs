@@ -59,7 +59,7 @@ pub struct Source {
     downloads: Downloads,
     /// A client that fetches the transparency log's files from the nodes' public listeners.
     pub(super) log: Site,
-    nodes: usize,
+    pub(super) nodes: usize,
     turn: AtomicUsize,
 }
 

@@ -98,6 +98,13 @@ fn read_file(file: &Path, bytes_max: usize) -> Result<Option<Bytes>, Failure> {
 }
 
 impl Site {
+    /// Sends the next requests for files to the URL at this position, as long as it answers.
+    pub fn begin_at(&self, position: usize) {
+        if let Backend::Web(clients) = &self.backend {
+            clients.files.begin_at(position);
+        }
+    }
+
     /// A web site that can be reached at any of `urls`.
     pub fn web(transport: &HttpTransport, urls: &[String], patience: Duration) -> Self {
         let patient =

@@ -144,7 +144,7 @@ impl<'s> Tiles<'s> {
 
     /// Whether `old` is a prefix of this tree. If the tiles do not hash to this tree's signed root, returns an error.
     /// So `false` proves that the two trees conflict.
-    pub(crate) async fn extends(&self, old: &TreeHead) -> Result<bool, AuditError> {
+    pub async fn extends(&self, old: &TreeHead) -> Result<bool, AuditError> {
         let size = self.head.size;
         if old.size >= size {
             return Ok(*old == self.head);

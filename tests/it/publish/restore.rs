@@ -5,8 +5,9 @@ use std::fs;
 use kit::country::stations;
 use tests::cluster::{Cluster, restore, serve};
 use tests::files::text;
-use tests::program::rakit;
+use tests::program::{rakit, run};
 use tests::wait;
+use tokio::process::Command;
 
 use super::{publish, report, shown, whole};
 
@@ -53,4 +54,46 @@ async fn restored_cluster_replaces_the_site_only_with_the_flag() {
     publish(&dir, &old, &[&flags[..], &["--take-over", restored]].concat()).await.expect_code(0);
     assert!(whole(&dir)["cluster"] == before["cluster"] && origin() == old_origin);
     assert_eq!(forms(), [true, true]);
+}
+
+#[tokio::test]
+async fn disk_that_was_put_back_replaces_the_site_only_with_the_flag() {
+    let mut cluster = Cluster::single_with_register().await;
+    let (data, copy) = (cluster.nodes()[0].dir.join("data"), cluster.folder().join("copy"));
+    let (dir, flags) = (cluster.folder().join("site"), ["--depth", "station"]);
+    let forms = || {
+        [0, 1, 2].map(|number| {
+            let page = format!("current/api/v1/stations/{}/ppwp/index.json", stations()[number]);
+            fs::read_to_string(dir.join(page)).is_ok_and(|page| page.contains(r#""state":"reported""#))
+        })
+    };
+    report(&cluster, 0, 90).await;
+    cluster.signed_by_all(1).await;
+    cluster.terminate(0).await;
+    run(Command::new("cp").arg("-a").args([&data, &copy])).await.expect_code(0);
+    cluster.start(0);
+    shown(&cluster, 0..1, report(&cluster, 1, 80).await).await;
+    cluster.signed_by_all(2).await;
+    publish(&dir, &cluster, &flags).await.expect_code(0);
+    let name = whole(&dir)["cluster"].as_str().unwrap().to_owned();
+
+    cluster.terminate(0).await;
+    fs::remove_dir_all(&data).unwrap();
+    fs::rename(&copy, &data).unwrap();
+    cluster.start(0);
+    // First with fewer forms than the site, then with as many, then with more.
+    for (entries, code) in [(1, 4), (2, 5), (3, 5)] {
+        if entries > 1 {
+            shown(&cluster, 0..1, report(&cluster, entries, 70).await).await;
+        }
+        cluster.signed_by_all(entries).await;
+        let refusal = publish(&dir, &cluster, &flags).await.expect_code(code);
+        assert!(refusal.stderr.contains(&format!("--take-over {name}")), "{refusal:?}");
+        assert_eq!(forms(), [true, true, false]);
+    }
+    publish(&dir, &cluster, &[&flags[..], &["--take-over", &name]].concat()).await.expect_code(0);
+    assert_eq!(forms(), [true, false, true]);
+    let keys = dir.join("current/log/keys");
+    rakit(["verify", "results", text(&dir.join("current")), "--keys", text(&keys)]).await.expect_code(0);
+    publish(&dir, &cluster, &flags).await.expect_code(0);
 }

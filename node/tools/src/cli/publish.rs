@@ -36,7 +36,7 @@ pub struct Arguments {
     /// | Unggah juga setiap versi ke alamat S3 ini
     #[arg(long, value_name = "URL")]
     upload: Option<String>,
-    /// Replace the site of this other cluster or history, as after a restore or a recovery
+    /// Replace the site of this other cluster or history, as after a restore, a recovery or a rollback
     /// | Ganti situs milik klaster atau riwayat lain ini, misalnya sesudah pemulihan
     #[arg(long, value_name = "NAME")]
     take_over: Option<String>,
