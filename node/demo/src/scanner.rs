@@ -34,26 +34,29 @@ pub(super) async fn listen() -> io::Result<String> {
 async fn serve(mut stream: TcpStream) -> io::Result<()> {
     let (reading, mut writing) = stream.split();
     let mut reading = BufReader::new(reading.take(SESSION_BYTES_MAX));
+    // Each reply has the number of its command in the session.
+    let mut number = 0_u32;
     loop {
         let mut command = Vec::new();
         reading.read_until(0, &mut command).await?;
         let reply = match command.as_slice() {
             b"zIDSESSION\0" => continue,
-            b"zVERSION\0" => "1: rakit demo (no scan)\0",
+            b"zVERSION\0" => "rakit demo (no scan)",
             b"zINSTREAM\0" => {
                 let mut bytes = Vec::new();
                 while let length @ 1.. = reading.read_u32().await? {
                     (&mut reading).take(length.into()).read_to_end(&mut bytes).await?;
                 }
                 if is_image(&bytes) || bytes == READINESS_PROBE {
-                    "2: stream: OK\0"
+                    "stream: OK"
                 } else {
-                    "2: this demo has no virus scanner, and takes only images. ERROR\0"
+                    "this demo has no virus scanner, and takes only images. ERROR"
                 }
             }
             _ => return Ok(()),
         };
-        writing.write_all(reply.as_bytes()).await?;
+        number += 1;
+        writing.write_all(format!("{number}: {reply}\0").as_bytes()).await?;
     }
 }
 
@@ -82,5 +85,17 @@ mod tests {
             stream.read_to_string(&mut replies).await.unwrap();
             assert!(replies.ends_with(end), "{replies}");
         }
+    }
+
+    #[tokio::test]
+    async fn readiness_probe_passes_in_a_session_without_the_version() {
+        let address = listen().await.unwrap();
+        let mut stream = TcpStream::connect(address.trim_start_matches("tcp:")).await.unwrap();
+        let session =
+            [&b"zIDSESSION\0zINSTREAM\0\0\0\0\x0b"[..], READINESS_PROBE, b"\0\0\0\0zEND\0"].concat();
+        stream.write_all(&session).await.unwrap();
+        let mut replies = String::new();
+        stream.read_to_string(&mut replies).await.unwrap();
+        assert_eq!(replies, "1: stream: OK\0");
     }
 }
