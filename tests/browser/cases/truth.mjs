@@ -38,6 +38,10 @@ async function holdAndReleaseShowOnTheStation(stage) {
   await phone.page.reload();
   await phone.shows("Alasan: Foto <b>buram</b>");
   await look(phone, "ditahan");
+  await phone.tap("Koreksi", "link");
+  await phone.shows("Koreksi atas revisi 1");
+  await phone.shows("Alasan: Foto <b>buram</b>");
+  await phone.goto("tps", PPWP, station);
   await takeStep(stage, station, "releases", { reason: "Sudah dicocokkan" });
   await phone.page.reload();
   await phone.shows("Penahanan sudah dicabut. Sudah dicocokkan");
@@ -46,6 +50,16 @@ async function holdAndReleaseShowOnTheStation(stage) {
   await phone.page.reload();
   await phone.shows("Bacaan kedua berbeda");
   await phone.close();
+}
+
+async function holdByARuleShowsItsReasonOnTheReceipt(stage) {
+  for (const [place, words] of [[6, "1 foto sudah diterima"], [7, "Alasan: Foto yang sama sudah dipakai"]]) {
+    const phone = await opened(stage, stage.stations[place]);
+    await add(phone, await picture(phone.page, 420, 290));
+    await sent(phone, 20 + place);
+    await phone.shows(words);
+    await phone.close();
+  }
 }
 
 async function correctionKeepsThePhotosThatItDoesNotReplace(stage) {
@@ -203,5 +217,5 @@ async function iPhoneIsToldHowToKeepItsData(stage) {
 
 export const cases = {
   holdAndReleaseShowOnTheStation, correctionKeepsThePhotosThatItDoesNotReplace, draftsCanBeDropped, lostSessionPutsReceiptsInDoubt, hiddenEmptyBoxIsRevealed,
-  secondTabKeepsWhatTheFirstTyped, refusedFormOfAClosedContestStaysInTheList, iPhoneIsToldHowToKeepItsData,
+  holdByARuleShowsItsReasonOnTheReceipt, secondTabKeepsWhatTheFirstTyped, refusedFormOfAClosedContestStaysInTheList, iPhoneIsToldHowToKeepItsData,
 };

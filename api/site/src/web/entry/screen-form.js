@@ -12,6 +12,7 @@ import { kindSection } from "./form-kind.js";
 import { Parties } from "./form-parties.js";
 import { photoOutlook, photoSection } from "./form-photos.js";
 import { corrects, isPending, partial, reasonAsked, reasonMissing } from "./form-state.js";
+import { viewOf } from "./form-view.js";
 import { readForm } from "./forms.js";
 import { refreshForm, stationsLatest } from "./knowledge.js";
 import { isRehearsing } from "./phase.js";
@@ -39,8 +40,9 @@ function toFirstMark() {
   });
 }
 
-function headNotes(work, draft, item) {
+function headNotes(work, draft, item, { server, holdReasons }) {
   const notes = [];
+  if (work.kind === "report" && server.state === "held") notes.push(notice("warn", "Ditahan untuk diperiksa", holdReasons.map((reason) => h("p", {}, `Alasan: ${reason}`))));
   if (work.kind === "review") notes.push(notice("info", "Bacaan kedua", h("p", {}, "Isi dari kertas formulir, tanpa melihat angka orang lain. Hasilnya dibandingkan setelah dikirim.")));
   else if (corrects(draft)) notes.push(notice("info", `Koreksi atas revisi ${grouped(draft.base.revision)}`, h("p", {}, partial(draft.base.form) ? "Formulir baru terisi sebagian. Isi kotak yang kosong, dan cocokkan semua angka dengan kertas." : "Ubah angka yang salah, lalu tulis alasannya di bawah. Revisi lama tetap tercatat.")));
   if (item?.state === "refused") {
@@ -162,7 +164,7 @@ export async function formScreen(context) {
   if (!context.alive()) return;
   const title = work.kind === "review" ? "Bacaan kedua" : "Isi formulir";
   // In a correction the choice empties the boxes, so it comes before them.
-  show(title, placeOf(context), headNotes(work, draft, item), corrects(draft) ? [kind, boxes.nodes] : [boxes.nodes, kind], photos?.node, reason,
+  show(title, placeOf(context), headNotes(work, draft, item, viewOf(form, { phase, account: context.session })), corrects(draft) ? [kind, boxes.nodes] : [boxes.nodes, kind], photos?.node, reason,
     h("div", { class: "foot" }, stop, h("div", { class: "foot-row" }, status, next)), item && discardButton(work, "Buang isian"), backLink());
   count();
   judge();

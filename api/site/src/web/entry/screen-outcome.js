@@ -143,7 +143,7 @@ export async function outcomeScreen(context) {
   const { work, contest } = context;
   const place = h("div", { class: "stack", "aria-live": "polite" });
   /** What arrives from the network. No drawing waits for it. */
-  const loaded = { sms: /** @type {any} */ (null), conflict: /** @type {any} */ (null), refusal: "" };
+  const loaded = { sms: /** @type {any} */ (null), conflict: /** @type {any} */ (null), refusal: "", held: "" };
   let drawn = "";
   let turns = 0;
 
@@ -173,8 +173,15 @@ export async function outcomeScreen(context) {
       void refresh();
     }
     const comparison = isConflict && ((page && loaded.conflict?.comparison(work, contest, write, page.value)) || [h("p", {}, "Revisi itu belum termuat. Perlu sinyal."), button("Coba lagi", refresh)]);
+    const view = viewOf(form, { phase, listed, account });
+    // A receipt and the list tell of a hold, but only the form's page has its reason.
+    const held = view.server.state === "held" && !view.server.history ? String(view.server.index) : "";
+    if (held && held !== loaded.held && work.kind === "report") {
+      loaded.held = held;
+      void refresh();
+    }
     // A form that is sent during a rehearsal would be deleted with it.
-    const nodes = nodesOf(context, form, viewOf(form, { phase, listed, account }), { isSignedIn, mayResend: !isRehearsing(phase), comparison, sms });
+    const nodes = nodesOf(context, form, view, { isSignedIn, mayResend: !isRehearsing(phase), comparison, sms });
     // An unchanged screen stays, with its focus and its open parts.
     const text = [...nodes.map((node) => /** @type {Node} */ (node).textContent), JSON.stringify(write?.sms)].join();
     if (text !== drawn) place.replaceChildren(...nodes);
