@@ -126,12 +126,16 @@ async fn large_correction_needs_approval_before_certification() {
     assert_eq!(world.stored(STATION).await["approval_pending"], true);
     let reason = json!({"reason": "dicocokkan dengan foto"});
     refused(&world.step("pengesah", "certifications", STATION, 2, &reason).await, 409, "invalid-state");
+    let page = async || world.get(&format!("/tps/{STATION}/ppwp")).await.text;
+    assert!(page().await.contains("perlu persetujuan orang kedua"));
     let approved = world.step("pengesah", "approvals", STATION, 2, &reason).await;
     assert_eq!((approved.status, &approved.body["state"]), (200, &json!("reported")), "{approved:?}");
     refused(&world.step("pengesah", "approvals", STATION, 2, &reason).await, 409, "invalid-state");
     assert_eq!(world.step("pengesah", "certifications", STATION, 2, &reason).await.status, 200);
     let shown = world.stored(STATION).await;
     assert_eq!(column(&shown["history"], "kind"), ["report", "correction", "approval", "certification"]);
+    let page = page().await;
+    assert!(page.contains("sudah disetujui orang kedua") && !page.contains("perlu persetujuan"), "{page}");
 }
 
 #[tokio::test]

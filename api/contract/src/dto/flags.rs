@@ -36,6 +36,12 @@ pub struct Proposal {
 }
 
 impl Flag {
+    /// The message for a page. That of a large correction changes once it is approved.
+    pub fn page_message(&self, approval_pending: bool) -> &str {
+        let is_approved = self.rule == "R27" && !approval_pending;
+        if is_approved { "Koreksi besar ini sudah disetujui orang kedua." } else { &self.message }
+    }
+
     pub fn of(flag: &rules::Flag, subject: Subject<'_>) -> Self {
         Self {
             rule: flag.rule.to_string(),

@@ -143,9 +143,7 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
         )));
     }
     for flag in &tally.flags {
-        let is_approved = flag.rule == "R27" && !tally.approval_pending;
-        let message =
-            if is_approved { "Koreksi besar ini sudah disetujui orang kedua." } else { &flag.message };
+        let message = flag.page_message(tally.approval_pending);
         blocks.push(Block::Text(format!("{}: {message}", flag.rule)));
     }
     Section::new("", blocks)

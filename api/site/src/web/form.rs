@@ -225,7 +225,7 @@ fn flag_lines(tally: Option<&Tally>, contest: &Contest, station: &Station) -> Ve
     let line = |flag: &tally::rules::Flag| FlagLine {
         severity: labels::severity(flag.severity),
         class: flag.severity.name(),
-        message: Flag::of(flag, subject).message,
+        message: Flag::of(flag, subject).page_message(tally.approval_pending).to_owned(),
     };
     tally.flags.iter().map(line).collect()
 }
