@@ -4,6 +4,7 @@
 //! Invariant: the page files the same complaint as the API, under the same limits. An HTML form that this site did not
 //! issue is refused.
 
+use api_contract::conditions::is_local_address;
 use api_contract::dto::cluster::Member;
 use api_contract::dto::complaints;
 use api_contract::error::{Code, Problem};
@@ -99,6 +100,13 @@ fn new_key() -> String {
     uuid::Uuid::new_v4().hyphenated().to_string()
 }
 
+/// The start of the links to the public site: the `officer` listener has no photos or downloads for readers. If the site
+/// knows only a local address and the page has a public one, a proxy serves both, and the links stay relative.
+fn way_back(site_url: String, common_url: Option<&str>) -> String {
+    let is_behind_proxy = is_local_address(&site_url) && common_url.is_some_and(|url| !is_local_address(url));
+    if is_behind_proxy { String::new() } else { site_url }
+}
+
 /// Renders the page with the anti-forgery token that its form must send back.
 fn render_page(
     state: &HandlerState,
@@ -110,9 +118,12 @@ fn render_page(
     let nonce = nonce.unwrap_or_else(|| uuid::Uuid::new_v4().simple().to_string());
     let queries = &state.ports().queries;
     let conditions = Conditions::of(queries.freshness());
-    let page_state = ComplaintPageState { proof: proof_of(&nonce), ..page_state };
     let rendered = queries.local().and_then(|view| match view.contest(&contest)? {
-        Some(contest) => page(&*view, &contest, station, page_state, conditions),
+        Some(contest) => {
+            let site_url = way_back(view.site_url(), state.api.0.common_url.as_deref());
+            let page_state = ComplaintPageState { site_url, proof: proof_of(&nonce), ..page_state };
+            page(&*view, &contest, station, page_state, conditions)
+        }
         None => Ok(None),
     });
     match rendered {

@@ -149,8 +149,11 @@ async function complaint(stage) {
   await page.getByRole("button", { name: "Kirim laporan" }).click();
   await page.getByRole("status").filter({ hasText: "Laporan nomor 1 tersimpan" }).waitFor();
   await accessible(page, "lapor-terkirim");
+  equal(await page.locator("a[href^='/']").count(), 0, "links that stay on the officers' listener");
   await page.getByRole("link", { name: "Kembali ke halaman TPS" }).click();
   await page.getByText("Keterangan pelapor tidak ditampilkan").waitFor();
+  equal(stage.public.includes(new URL(page.url()).origin), true, `a public listener at ${page.url()}`);
+  await page.locator("main img").first().evaluate((photo) => photo.decode());
   reader.complaints = reader.complaints.filter((said) => !/status of 4\d\d/.test(said));
   await reader.close();
 }

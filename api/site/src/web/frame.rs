@@ -54,6 +54,8 @@ pub(super) struct Preview {
 #[derive(Clone, Debug)]
 pub(super) struct Frame {
     pub(super) title: String,
+    /// What the links of the menu and the footer begin with. Empty, unless the page is on another listener than the site.
+    pub(super) site_url: String,
     pub(super) organiser: Arc<Organiser>,
     pub(super) stale: bool,
     /// The notice that marks the site as a demo.
@@ -111,6 +113,7 @@ impl Frame {
     pub(super) fn new(title: String, conditions: Conditions) -> Self {
         Self {
             title,
+            site_url: String::new(),
             organiser: Arc::default(),
             stale: conditions.stale,
             demo: conditions.demo.then_some(demo::NOTICE),

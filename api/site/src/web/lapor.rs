@@ -27,6 +27,8 @@ pub struct ComplaintInput {
 
 #[derive(Clone, Debug, Default)]
 pub struct ComplaintPageState {
+    /// What the links back to the public site begin with.
+    pub site_url: String,
     /// The CSRF token.
     pub proof: String,
     /// The idempotency key, reused on a retry.
@@ -71,16 +73,16 @@ pub fn page(
     let steps = navigation::steps(view, contest, code.village())?;
     let above: Vec<&str> = steps.iter().skip(1).map(|step| step.name.as_str()).collect();
     let name = station_name(&station);
+    let frame = Frame::new(format!("Laporkan kesalahan: {name} \u{2013} {}", contest.name), conditions);
     let page = LaporPage {
-        frame: Frame::new(format!("Laporkan kesalahan: {name} \u{2013} {}", contest.name), conditions)
-            .by(view.organiser()?),
+        frame: Frame { site_url: state.site_url.clone(), ..frame.by(view.organiser()?) },
         desk_style: &assets::DESK_STYLE.address,
         contest_name: contest.name.clone(),
         place: above.join(" \u{203a} "),
         name,
         code: code.to_string(),
         revision: tally.as_ref().map_or(0, |tally| tally.revision),
-        station_address: format!("/tps/{code}/{}", contest.id),
+        station_address: format!("{}/tps/{code}/{}", state.site_url, contest.id),
         action: format!("/lapor/{code}/{}", contest.id),
         form: tally.as_ref().map(|tally| paper(&tally.form, contest)),
         kinds: ComplaintKind::ALL.map(|kind| (kind.name(), kind_words(kind))),
