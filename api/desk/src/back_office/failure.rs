@@ -120,6 +120,11 @@ impl Failure {
         }
     }
 
+    pub(super) fn with_line(mut self, line: &str) -> Self {
+        self.places.push(line.to_owned());
+        self
+    }
+
     /// A command has refused its work, for these reasons.
     pub(super) fn refused(reasons: Vec<String>) -> Self {
         let mut reasons = reasons.into_iter();

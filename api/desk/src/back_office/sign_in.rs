@@ -114,15 +114,15 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
     let key = Uuid::try_parse(text("kunci")).map_err(|_| Failure::unreadable())?;
     // A card that is scanned again fills in its spent code. A password without a new one then counts.
     let code = if text("sandi").is_empty() || !typed("baru").is_empty() { text("kode") } else { "" };
-    let attempt = Attempt { key, username: text("akun").to_owned(), code: code.to_owned(), ..blank };
+    let attempt = Attempt { key, username: text("akun").to_owned(), code: text("kode").to_owned(), ..blank };
     let again = |status: StatusCode, text: String| {
         (status, attempt.page(&desk, Some(Notice::error(text)), &headers)).into_response()
     };
-    if let Some(fault) = fault(&attempt, typed("sandi"), [typed("baru"), typed("ulang")]) {
+    if let Some(fault) = fault(&attempt.username, code, typed("sandi"), [typed("baru"), typed("ulang")]) {
         return Ok(again(StatusCode::BAD_REQUEST, fault.to_owned()));
     }
     let filled = |text: &str| (!text.is_empty()).then(|| text.to_owned());
-    let (username, code) = (attempt.username.clone(), filled(&attempt.code));
+    let (username, code) = (attempt.username.clone(), filled(code));
     // A browser may fill in a saved password beside a code.
     let password = filled(typed("sandi")).filter(|_| code.is_none());
     let body = SignInBody { username, password, totp: filled(text("totp")), code };
@@ -130,7 +130,16 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
     let call = call.with_json(&body).and_then(|call| call.with_key(key)).map_err(Failure::from_api)?;
     let token = match client.call::<SignedIn>(&call).await.map_err(Failure::from_api) {
         Ok(answer) => answer.value.token,
-        Err(failure) => return Ok(again(failure.status, failure.text())),
+        Err(failure) => {
+            let is_code_unused =
+                body.code.is_none() && !attempt.code.is_empty() && failure.status == StatusCode::UNAUTHORIZED;
+            let hint = if is_code_unused {
+                " Kalau baru pertama kali, isi Sandi baru, bukan Kata sandi."
+            } else {
+                ""
+            };
+            return Ok(again(failure.status, failure.text() + hint));
+        }
     };
     if body.code.is_none() {
         return Ok(signed_in(&token, &attempt.next));
@@ -146,12 +155,12 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
 }
 
 /// What the user must correct before any credential is sent.
-fn fault(attempt: &Attempt, password: &str, [new, repeated]: [&str; 2]) -> Option<&'static str> {
-    if attempt.username.is_empty() || (attempt.code.is_empty() && password.is_empty()) {
+fn fault(username: &str, code: &str, password: &str, [new, repeated]: [&str; 2]) -> Option<&'static str> {
+    if username.is_empty() || (code.is_empty() && password.is_empty()) {
         Some(
             "Isi nama akun dan kata sandi. Kalau baru pertama kali, isi kode aktivasi dari kartu dan sandi baru.",
         )
-    } else if attempt.code.is_empty() {
+    } else if code.is_empty() {
         None
     } else if !password_allowed(new) {
         Some("Pilih sandi baru, paling sedikit 12 huruf, dan ketik dua kali. Kode aktivasi belum dipakai.")

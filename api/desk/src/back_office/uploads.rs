@@ -47,7 +47,12 @@ pub(super) fn read(kind: &str, file: Bytes) -> Result<Upload, Failure> {
     };
     match kind {
         "wilayah" => register(input, &regions_shape(), Register::add_region),
-        "tps" => register(input, &stations_shape(), Register::add_station),
+        "tps" => {
+            let has_codes = stations_shape().fit(&input).complete;
+            let hint = "Daftar TPS dengan nama kecamatan dan desa dibaca di halaman Muat pemilihan.";
+            let read = register(input, &stations_shape(), Register::add_station);
+            read.map_err(|failure| if has_codes { failure } else { failure.with_line(hint) })
+        }
         "pemilihan" => contests(&input).map(Upload::Contests),
         "akun" => {
             let mut list = AccountList::default();

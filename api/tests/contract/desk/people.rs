@@ -80,6 +80,9 @@ async fn first_sign_in_spends_the_code_only_with_a_new_password() {
     let (_, code) = crate::sessions::new_account(&world, "certifier", "31").await;
     let (mut browser, page) =
         (Browser::new(&world.officer), "/meja/masuk?ke=%2Fmeja%2Fsahkan%3Fwilayah%3D31");
+    let misplaced = [("akun", "baru"), ("kode", code.as_str()), ("sandi", PASSWORD)];
+    let kept = browser.fill(page, (page, "sandi"), &misplaced).await;
+    assert!(kept.text.contains(&code) && kept.text.contains("isi Sandi baru, bukan Kata sandi"), "{kept:?}");
     // Other people's failures block the address.
     for number in 0..api_contract::limits::AddressLimits::default().failures {
         let wrong = serde_json::json!({"username": format!("lain-{number}"), "code": "0000-0000-0000-0000"});
@@ -260,6 +263,12 @@ async fn master_data_file_with_a_bad_row_loads_nothing() {
     assert_eq!(broken.status, 400);
     assert!(broken.text.contains("Baris 3"), "{broken:?}");
     assert!(!admin.get("/meja/perawatan").await.text.contains("JAWA TIMUR"), "nothing of it was loaded");
+    let by_names =
+        uploaded(&mut admin, "tps", "Kecamatan,Kelurahan,TPS,Pemilih\nCiracas,Cibubur,1,250\n").await;
+    assert!(
+        by_names.status == 400 && by_names.text.contains("dibaca di halaman Muat pemilihan"),
+        "{by_names:?}"
+    );
     let codes = uploaded(&mut admin, "akun", "username,role,scope\nkpps-1,officer,3175091001087\n").await;
     assert!(codes.text.contains("kpps-1") && codes.text.contains("Kode aktivasi"), "{codes:?}");
     let again = uploaded(&mut admin, "akun", "username,role,scope\nkpps-1,officer,3175091001087\n").await;
