@@ -12,6 +12,8 @@ use std::os::unix::net::{SocketAddr, UnixListener};
 const RANGE: Range<u16> = 20_000..31_000;
 /// Distance between the ports of two nodes.
 const PER_NODE: u16 = 10;
+/// A thread with this many reservations gets its idle ones again, or a long run would take all ports.
+const RESERVATIONS_MAX: usize = 64;
 
 thread_local! {
     /// The port ranges that this thread has reserved, keyed by the first port of each range. `cargo test` runs tests as
@@ -19,11 +21,11 @@ thread_local! {
     static RESERVATIONS: RefCell<BTreeMap<u16, UnixListener>> = const { RefCell::new(BTreeMap::new()) };
 }
 
-/// Reserves one node's ports until this thread ends, so that no other test takes them while the node is down.
+/// Reserves one node's ports until this thread ends, so that nothing else takes them while the node is down.
 fn reserve(first_port: u16) -> bool {
     RESERVATIONS.with_borrow_mut(|reservations| {
         // The lock is an abstract Unix socket: it can be bound only once per network namespace, and it leaves no file.
-        reservations.contains_key(&first_port)
+        (reservations.len() >= RESERVATIONS_MAX && reservations.contains_key(&first_port))
             || SocketAddr::from_abstract_name(format!("rakit-test-ports-{first_port}"))
                 .and_then(|name| UnixListener::bind_addr(&name))
                 .map(|socket| reservations.insert(first_port, socket))
@@ -31,7 +33,7 @@ fn reserve(first_port: u16) -> bool {
     })
 }
 
-/// Finds a free port range for `nodes` nodes, and returns its first port. Skips ports that another thread reserved.
+/// Finds a free port range for `nodes` nodes, and returns its first port. Skips reserved ports.
 pub fn free(nodes: u16) -> io::Result<u16> {
     let step = nodes * PER_NODE;
     let ranges = (RANGE.end - RANGE.start) / step;
@@ -48,4 +50,17 @@ pub fn free(nodes: u16) -> io::Result<u16> {
 pub fn of(base_port: u16, place: usize) -> [u16; 4] {
     let first = base_port + u16::try_from(place).unwrap_or(u16::MAX) * PER_NODE;
     [0, 1, 2, 3].map(|port| first + port)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ports_of_a_node_that_is_down_are_not_given_again() {
+        let first = free(3).unwrap();
+        for _ in 0..10 {
+            assert!(!(first..first + 3 * PER_NODE).contains(&free(1).unwrap()));
+        }
+    }
 }
