@@ -86,9 +86,7 @@ async fn node_command(cluster: &Cluster, words: &[&str]) {
 async fn writes_need_at_most_one_retry_when_a_node_leaves_the_proxy_pool() {
     let cluster = nodes().await;
     cluster.terminate(NODE).await;
-    // Until the node has bound its port, `ports::free` may give the same range of ten ports to the proxy. The proxy
-    // uses only the first ports of its range, so the node takes the last one.
-    let hidden = format!("127.0.0.1:{}", kit::ports::free(1).unwrap() + 9);
+    let hidden = format!("127.0.0.1:{}", kit::ports::free(1).unwrap());
     let mut node = cluster.nodes()[NODE].clone();
     node.environment.push(("RAKIT_LISTENERS_PEER_ADDRESS".to_owned(), hidden.clone()));
     let (_process, link) = (node.start().unwrap(), relay(cluster.peer_address(NODE), hidden.clone()).await);
