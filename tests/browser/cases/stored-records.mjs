@@ -95,10 +95,13 @@ async function usualPhone(stage) {
     await phone.receipt();
   }
   equal([new Set(phone.puts).size, phone.puts.includes(forms.unanswered.request.key)], [2, true], "writes, and whether the stored key was used");
+  // This cluster lacks the complete form, so its receipt is kept as an old one.
   await openStation(phone, forms.complete);
-  equal(await phone.receipt(), forms.complete.index, "the receipt's number");
+  await phone.shows("Server kembali memakai data yang lebih lama");
+  await phone.page.getByText("Tanda terima lama").click();
+  await phone.page.getByRole("heading", { name: new RegExp(`#${forms.complete.index}$`) }).waitFor();
 
-  // This cluster lacks the complete form. A later epoch makes the phone send its copy.
+  // A later epoch makes the phone send its copy.
   await phone.page.route("**/api/v1/status", (route) => route.fulfill({ json: { ...status, epoch: status.epoch + 1 } }));
   await phone.page.reload();
   await expectOnServer(stage, forms.complete);
