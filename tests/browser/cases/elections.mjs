@@ -107,6 +107,11 @@ async function candidatePages(stage) {
     await add(phone, await picture(phone.page, 80 + count, 60));
   }
   await phone.shows("Belum ada: halaman terakhir (suara sah dan tidak sah).");
+  const choice = phone.page.getByLabel("Halaman yang difoto");
+  await choice.selectOption({ label: "suara calon, lembar berikutnya" });
+  await phone.tap("Hapus foto 1");
+  await phone.shows("Belum ada: halaman pertama");
+  equal(await choice.inputValue(), "suara calon, lembar berikutnya", "the chosen page after another drawing");
   await phone.close();
 }
 

@@ -51,7 +51,9 @@ export async function photoSection(editor, contest) {
   const error = h("div", { role: "alert" });
   const chooser = (/** @type {object} */ more) => h("input", { type: "file", accept: "image/*", class: "file", onchange: chosen, ...more });
   const [camera, gallery, replacer] = [chooser({ id: "foto", capture: "environment" }), chooser({ id: "galeri" }), chooser({ id: "ganti", hidden: true })];
-  const choice = h("select", { id: "halaman" });
+  /** The page that the officer has chosen for the next photo. It outlasts a drawing. */
+  let picked = "";
+  const choice = h("select", { id: "halaman", onchange: () => (picked = choice.value) });
   const lacking = h("p", { class: "hint", role: "status" });
   const next = h("div", { class: "field" }, h("label", { for: "halaman" }, "Halaman yang difoto"), lacking, choice);
   /** @type {Photo[]} */
@@ -121,7 +123,7 @@ export async function photoSection(editor, contest) {
     leave();
     offered = [...missing, ...extraPhotos(contest)];
     next.hidden = offered.length === 0;
-    choice.replaceChildren(...offered.map(({ label }) => h("option", {}, label)));
+    choice.replaceChildren(...offered.map(({ label }) => h("option", { selected: label === picked }, label)));
     lacking.textContent = missing.length === 0 ? "" : `Belum ada: halaman ${offered.slice(0, missing.length).map(({ short, label }) => short ?? label).join(", ")}.${missing[0].pages.length > 1 ? " Letakkan halaman berdampingan dalam satu foto." : ""}`;
     earlierPart.hidden = earlier.ids.length === 0;
     earlierList.replaceChildren(...earlier.ids.map((id, place) => earlierItem(id, place, copies.find((photo) => photo.id === id), earlier.names[id])));
@@ -139,9 +141,11 @@ export async function photoSection(editor, contest) {
   /** @type {(file: File, old?: typeof replacing) => Promise<void>} */
   async function add(file, old) {
     error.replaceChildren(h("p", { class: "hint" }, "Menyimpan foto…"));
+    const target = old ?? offered[choice.selectedIndex];
+    if (!old) picked = "";
     try {
       /** @type {Photo} */
-      const photo = { ...(old ?? offered[choice.selectedIndex]), ...(await take(file)) };
+      const photo = { ...target, ...(await take(file)) };
       const page = photo.pages?.[0];
       // Photos are sent in the order of the pages.
       const position = page && photos.filter((other) => (other.pages?.[0] ?? Infinity) <= page).length;
