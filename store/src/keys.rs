@@ -43,9 +43,10 @@ pub(crate) const ROWS_FIRST: [u8; 1] = [LEDGER];
 /// Exclusive upper bound of the keys whose rows the state hash covers.
 pub(crate) const ROWS_END: [u8; 1] = [0x80];
 
-/// The key families that the state machine's own Bloom filter covers, in order. When a station's first form is applied,
-/// each of these families gets lookups for keys that do not exist.
-pub(crate) const FILTERED: [u8; 5] = [TALLY, AGGREGATE, REQUEST, NEIGHBOURHOOD, SET_ASIDE];
+/// The key families that the state machine's own Bloom filter covers, in order. First forms and imports look up many keys
+/// in them that do not exist.
+pub(crate) const FILTERED: [u8; 8] =
+    [REGION, STATION, TALLY, AGGREGATE, REQUEST, NEIGHBOURHOOD, SET_ASIDE, CONFIRMERS];
 
 pub(crate) const CONTESTS_FIRST: [u8; 1] = [CONTEST];
 /// Exclusive upper bound of the key range that holds the contests.
@@ -406,6 +407,23 @@ pub(crate) fn is_content(key: &[u8]) -> bool {
 /// Whether the row is the current form of a station.
 pub(crate) fn is_tally(key: &[u8]) -> bool {
     key.first() == Some(&TALLY)
+}
+
+/// The keys that bulk work is likely to look up after this one: the rest of its district, or all of its log entry or import.
+/// The range is narrow, so that a scan never walks over many deleted rows.
+pub(crate) fn neighbours(key: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
+    /// The station codes that begin with the digits of one district.
+    const DISTRICT_CODES: u64 = 10_000_000;
+    let (before, step) = match *key.first()? {
+        STATION => (1, DISTRICT_CODES),
+        TALLY | EVENT | SET_ASIDE => (1 + CONTEST_ID_BYTES_MAX, DISTRICT_CODES),
+        CHANGE | CONFIRMERS | IMPORT => (1, 1),
+        _ => return None,
+    };
+    let (prefix, rest) = key.split_at_checked(before)?;
+    let number = Parts(rest).number()?;
+    let end = number.checked_div(step)?.checked_add(1)?.checked_mul(step)?;
+    Some([number, end].map(|number| [prefix, &number.to_be_bytes()].concat()).into())
 }
 
 /// The exclusive upper bound of a range whose last key is `key`: the key with a zero byte appended.

@@ -26,6 +26,7 @@ pub mod log;
 pub mod machine;
 mod options;
 mod preview;
+mod read_ahead;
 mod records;
 mod reserve;
 pub mod restore;

@@ -75,7 +75,9 @@ fn add(
 ) -> Result<(), ReadError> {
     let contest = change.contest;
     let (station, is_withdrawn) = current_code(view, change.station)?;
-    let history = view.events(&contest, station)?;
+    // Histories are short, and a lookup skips most sorted runs of the database. A scan would read a block of each.
+    let events = (1..u32::MAX).map_while(|number| view.event(&contest, station, number).transpose());
+    let history = events.collect::<Result<Vec<_>, _>>()?;
     let first = (1..).zip(&history).find(|(_, event)| event.is_written_by(import));
     let first = first.filter(|(number, _)| *number == change.event);
     let Some(((_, first), state)) = first.zip(UndoState::of(import, &history)) else { return Ok(()) };

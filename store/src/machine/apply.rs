@@ -29,6 +29,7 @@ use crate::engine::{Engine, EngineError};
 use crate::entry::{LogEntry, LogId, Payload};
 use crate::error::StoreError;
 use crate::keys;
+use crate::read_ahead::ReadAhead;
 
 /// A round ends once its [work](tally::work) reaches this fraction of the write buffer's limit.
 const ROUNDS_PER_BUFFER: usize = 2;
@@ -168,8 +169,11 @@ impl<E: Engine> Machine<E> {
         let round_work_max = units::to_u64(self.shared.memory.buffer_bytes_max / ROUNDS_PER_BUFFER);
         let view = self.view();
         let StateSnapshot { stored, buffer, lookup, contests, catalog, .. } = &*view.state;
+        // A flush may change the database meanwhile, but only in rows that `buffer` has.
+        let ahead = ReadAhead::default();
+        let database = ahead.of(&core.engine);
         let base = Base {
-            rows: buffer.over(&core.engine),
+            rows: buffer.over(&database),
             index: view.index(),
             lookup,
             recent: &mut core.recent,

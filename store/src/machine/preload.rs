@@ -19,7 +19,7 @@ impl<E: Engine> Machine<E> {
         let lookup = &state.lookup;
         let mut left = self.shared.memory.preload_rows;
         let mut next = lookup.unread.lock();
-        for family in [keys::STATION].into_iter().chain(keys::FILTERED) {
+        for family in keys::FILTERED {
             let Some(first) = next.clone() else { return Ok(()) };
             let mut paused = None;
             state.rows().survey(&first.max(vec![family]), &[family + 1], &mut |key, value| {

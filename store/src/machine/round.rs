@@ -21,6 +21,7 @@ use super::recent::RecentSums;
 use super::rows::{Lookup, between, slot_of};
 use crate::engine::Engine;
 use crate::error::StoreError;
+use crate::read_ahead::AheadReader;
 use crate::records::StateSums;
 use crate::{codec, keys};
 
@@ -29,7 +30,7 @@ const FORM_ROWS: usize = 12;
 
 /// The state before a round.
 pub(super) struct Base<'a, E> {
-    pub(super) rows: BufferedReader<'a, E>,
+    pub(super) rows: BufferedReader<'a, AheadReader<'a, E>>,
     pub(super) index: u64,
     pub(super) lookup: &'a Lookup,
     pub(super) recent: &'a mut RecentSums,
@@ -39,9 +40,7 @@ pub(super) struct Base<'a, E> {
 
 impl<E: Engine> Base<'_, E> {
     fn slot(&self, key: &RowKey) -> Result<Slot, StoreError> {
-        if RecentSums::takes(key)
-            || matches!(key, RowKey::Tally(..) | RowKey::Request(..) | RowKey::SetAside(..))
-        {
+        if !self.lookup.cache.takes(key) {
             let key_bytes = keys::row(key);
             if let Some(value) = RecentSums::takes(key).then(|| self.recent.get(key)).flatten() {
                 return slot_of(key, &key_bytes, value);
@@ -79,8 +78,8 @@ pub(super) struct Round<'a, E> {
     /// The old values of the changed rows that the contests or the catalog may depend on.
     pub(super) watched: Vec<(RowKey, Option<Arc<Row>>)>,
     has_contests: bool,
-    /// Whether the current item is a `Command::OnForm`. That command always reads an existing event, change feed row or
-    /// request queue row before overwriting it. So any such row that it writes without a read is new, and the lookup of
+    /// Whether the current item is a `Command::OnForm`. That command always reads an existing event, change feed row,
+    /// confirmation or request queue row before overwriting it. So any such row that it writes without a read is new, and the lookup of
     /// the old value can be skipped.
     pub(super) is_form_step: bool,
     /// The [work](tally::work) of the entries so far.
@@ -169,7 +168,13 @@ impl<E: Engine> State for Round<'_, E> {
             Entry::Vacant(place) => {
                 let key = place.key();
                 let is_free = self.is_form_step
-                    && matches!(key, RowKey::Event(..) | RowKey::Change(..) | RowKey::RequestQueue(_));
+                    && matches!(
+                        key,
+                        RowKey::Event(..)
+                            | RowKey::Change(..)
+                            | RowKey::Confirmation(..)
+                            | RowKey::RequestQueue(_)
+                    );
                 let slot = if is_free { Ok(Slot::default()) } else { self.base.slot(key) };
                 let slot = slot.map_err(failed(&mut self.failure, key))?;
                 place.insert_entry((slot, Status::Read))

@@ -18,6 +18,7 @@ use crate::codec;
 use crate::engine::Engine;
 use crate::entry::LogId;
 use crate::error::StoreError;
+use crate::read_ahead::ReadAhead;
 
 /// The state as the last flush left it in the database.
 pub(super) struct FlushedState<E: Engine> {
@@ -57,17 +58,18 @@ impl<E: Engine> StateSnapshot<E> {
 /// A consistent view of the state. A view keeps its write buffer in memory, so hold it for only one request.
 pub struct View<E: Engine> {
     pub(super) state: Arc<StateSnapshot<E>>,
+    ahead: ReadAhead,
 }
 
 impl<E: Engine> Clone for View<E> {
     fn clone(&self) -> Self {
-        Self { state: Arc::clone(&self.state) }
+        Self::of(Arc::clone(&self.state))
     }
 }
 
 impl<E: Engine> View<E> {
     pub(super) fn of(state: Arc<StateSnapshot<E>>) -> Self {
-        Self { state }
+        Self { state, ahead: ReadAhead::default() }
     }
 
     pub fn index(&self) -> u64 {
@@ -96,7 +98,8 @@ impl<E: Engine> StateQueries for View<E> {
     }
 
     fn row(&self, key: &RowKey) -> Result<Option<Row>, StoreError> {
-        self.state.lookup.row(&self.state.rows(), self.index(), key)
+        let stored = self.ahead.of(&self.state.stored.snapshot);
+        self.state.lookup.row(&self.state.buffer.over(&stored), self.index(), key)
     }
 
     fn rows(&self, first: &RowKey, last: &RowKey, visit: &mut RowVisitor<'_>) -> Result<(), StoreError> {
