@@ -145,28 +145,23 @@ impl Form {
 
     /// All known boxes with their values, in ascending order.
     pub fn boxes(&self) -> impl Iterator<Item = (Field, u32)> {
-        let columns = |(first, people): (Field, People)| {
-            let counts = [people.male, people.female, people.total];
-            (first.0..).map(Field).zip(counts)
+        // An array is much faster to walk than a chain of the parts, and every form is walked several times.
+        let mut fixed = [None; Field::FIXED.len()];
+        let mut set = |first: Field, counts: &[Option<u32>]| {
+            fixed.iter_mut().skip(first.0.into()).zip(counts).for_each(|(place, count)| *place = *count);
         };
-        let before_ballots = self.people_rows().filter(|(field, _)| *field < Field::BALLOTS_RECEIVED);
-        let after_ballots = self.people_rows().filter(|(field, _)| *field > Field::BALLOTS_RECEIVED);
-        let ballots = self.ballots.into_iter().flat_map(|ballots| {
-            let counts = [ballots.received, ballots.used, ballots.returned, ballots.unused];
-            (Field::BALLOTS_RECEIVED.0..).map(Field).zip(counts)
-        });
-        let sums = [(Field::VALID, self.valid), (Field::INVALID, self.invalid), (Field::TOTAL, self.total)];
-        let sums = sums.into_iter().filter_map(|(field, count)| Some((field, count?)));
+        set(Field::REGISTERED_TOTAL, &[self.registered_total]);
+        set(Field::TURNOUT_TOTAL, &[self.turnout_total]);
+        for (first, People { male, female, total }) in self.people_rows() {
+            set(first, &[male, female, total].map(Some));
+        }
+        if let Some(Ballots { received, used, returned, unused }) = self.ballots {
+            set(Field::BALLOTS_RECEIVED, &[received, used, returned, unused].map(Some));
+        }
+        set(Field::VALID, &[self.valid, self.invalid, self.total]);
+        let fixed = (0..).zip(fixed).filter_map(|(number, count)| Some((Field(number), count?)));
         let votes = self.votes.iter().enumerate();
-        let votes = votes.filter_map(|(position, count)| Some((Field::votes(position)?, *count)));
-        let [registered_total, turnout_total] = self.lone_totals();
-        (registered_total.map(|count| (Field::REGISTERED_TOTAL, count)).into_iter())
-            .chain(before_ballots.flat_map(columns))
-            .chain(turnout_total.map(|count| (Field::TURNOUT_TOTAL, count)))
-            .chain(ballots)
-            .chain(after_ballots.flat_map(columns))
-            .chain(sums)
-            .chain(votes)
+        fixed.chain(votes.filter_map(|(position, count)| Some((Field::votes(position)?, *count))))
     }
 }
 

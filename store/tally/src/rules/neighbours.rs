@@ -64,10 +64,9 @@ fn is_outlier(column: &mut [u64], share: u64) -> bool {
     share.abs_diff(usual) * 6_745 > spread * Z_MAX * 10_000
 }
 
-/// The median; the upper middle value if the length is even. Sorts `numbers`.
+/// The median; the upper middle value if the length is even. Reorders `numbers`.
 fn median(numbers: &mut [u64]) -> Option<u64> {
-    numbers.sort_unstable();
-    numbers.get(numbers.len() / 2).copied()
+    (!numbers.is_empty()).then(|| *numbers.select_nth_unstable(numbers.len() / 2).1)
 }
 
 /// R26: another station submitted the same photo, or another station in the village submitted the same numbers.
