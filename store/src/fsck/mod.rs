@@ -1,7 +1,7 @@
 //! Checks a whole data directory offline (`rakit fsck`).
 //!
-//! Invariant: the directory is not changed. Every row, entry and file is read once, and every sum, hash and link is
-//! recomputed from its sources. Memory holds the sums of the regions, never the rows.
+//! Invariant: the directory is not changed. Every row, entry and file is read, and every sum, hash and link is
+//! recomputed from its sources. Memory holds the sums of the regions and a few facts of each event, never the rows.
 
 mod log;
 mod report;

@@ -12,17 +12,19 @@ use super::log::Ends;
 use super::report::{Findings, Report};
 use crate::engine::{Direction, Engine, Reader, walk as walk_rows};
 use crate::machine::{StateSums, SumsBuilder, differing_parts, read_applied, read_points, read_sums};
+use crate::read_ahead::ReadAhead;
 use crate::{codec, keys};
 
 /// Row lookup by key. Contests are cached, because every form needs its contest.
 struct Rows<'a, E: Engine> {
     engine: &'a E,
+    ahead: ReadAhead,
     contests: BTreeMap<ContestId, Row>,
 }
 
 impl<E: Engine> Rows<'_, E> {
     fn load(&self, key: &RowKey) -> Option<Row> {
-        let bytes = self.engine.get(&keys::row(key)).ok()??;
+        let bytes = self.ahead.of(self.engine).get(&keys::row(key)).ok()??;
         codec::decode_row(key, &bytes).ok()
     }
 }
@@ -128,7 +130,7 @@ pub(super) fn check<E: Engine>(engine: &E, log: Option<Ends>, report: &mut Repor
         }
         ControlFlow::Continue(())
     }));
-    let rows = Rows { engine, contests };
+    let rows = Rows { engine, ahead: ReadAhead::default(), contests };
     let mut kinds = FindingsByKind::default();
     let found = walk(&rows, &mut kinds);
     let FindingsByKind { rows, sums, history, requests, accounts } = kinds;

@@ -16,12 +16,15 @@ pub(super) fn extent<S: Source>(rows: &S, contest: ContestId, station: StationCo
     Some((tally.revision, tally.events))
 }
 
-/// Whether `event` is a copy of the event that the change feed entry `in_feed` points to. When a station moves to a new
+/// Whether an event is a copy of the one that the change feed lists at its position. When a station moves to a new
 /// code, its events are copied to that code.
-pub(super) fn is_copy<S: Source>(rows: &S, own: Change, event: &Event, in_feed: Change) -> bool {
-    let original = rows.row(&RowKey::Event(own.contest, in_feed.station, own.event));
+pub(super) fn is_copy<S: Source>(rows: &S, own: Change) -> bool {
+    let copy = rows.row(&RowKey::Event(own.contest, own.station, own.event));
+    let Some(Row::Event(event)) = copy.as_deref() else { return false };
+    let listed = rows.row(&RowKey::Change(event.index, event.item));
+    let Some(&Row::Change(in_feed)) = listed.as_deref() else { return false };
     in_feed == Change { station: in_feed.station, ..own }
-        && matches!(original.as_deref(), Some(Row::Event(original)) if original == event)
+        && rows.row(&RowKey::Event(own.contest, in_feed.station, own.event)) == copy
 }
 
 /// Checks a form's events in order. Returns `None` if an event does not follow from the previous one, or if the last

@@ -12,13 +12,16 @@ use crate::aggregate::Aggregate;
 use crate::contest::Contest;
 use crate::digest::form_digest;
 use crate::ids::{AccountId, ContestId, LogTime, RequestKey};
+use crate::log::FeedPosition;
 use crate::neighbourhood::{NeighbourForm, Neighbourhood};
 use crate::region::{Region, RegionCode, StationCode};
 use crate::row::{Change, Ledger, RememberedAnswer, RequestRecord, Row, RowKey};
 use crate::station::{Event, ImportMark, Tally, TallyState};
 
+use super::events::Events;
 use super::log::LogCheck;
 use super::recount::{Recount, RegionCounts, add_sums};
+use super::requests::Requests;
 use super::source::Rows;
 pub use super::source::Source;
 pub use super::violation::Violation;
@@ -34,8 +37,8 @@ pub fn violations(rows: &Rows) -> Vec<Violation> {
 }
 
 /// Checks a whole state. The caller passes the rows in key order, so forms come before the sums that include them. To
-/// save memory, the check keeps no rows. It keeps only the sums by contest and region, and the leaf index of each
-/// accepted form.
+/// save memory, the check keeps no rows. It keeps the sums by contest and region, 72 bytes for each event, and 16
+/// for each idempotency record. Most of its lookups in one kind of rows are in key order.
 pub struct Check<'a, S: Source> {
     rows: &'a S,
     ledger: Ledger,
@@ -44,11 +47,12 @@ pub struct Check<'a, S: Source> {
     kept: BTreeMap<(ContestId, RegionCode), (Aggregate, Aggregate)>,
     /// Stored counts of regions.
     regions: BTreeMap<RegionCode, RegionCounts>,
-    leaves: Vec<u64>,
+    events: Events,
     log: LogCheck,
     accounts: u64,
     super_admins: u64,
     requests: u64,
+    queue: Requests,
     /// The number of forms, minus the number of forms that the village summaries list. Must be 0 at the end.
     unlisted_forms: isize,
     /// The next expected sequence number of the request queue; `None` once a gap was found.
@@ -75,10 +79,11 @@ impl<'a, S: Source> Check<'a, S> {
             recount: Recount::default(),
             kept: BTreeMap::new(),
             regions: BTreeMap::new(),
-            leaves: Vec::new(),
+            events: Events::default(),
             accounts: 0,
             super_admins: 0,
             requests: 0,
+            queue: Requests::default(),
             unlisted_forms: 0,
             queue_next,
             found: Vec::new(),
@@ -107,9 +112,15 @@ impl<'a, S: Source> Check<'a, S> {
         for code in counted.keys() {
             self.require(kept.contains_key(code), Violation::RegionMissing(*code));
         }
+        // While a rehearsal is being cleared, its forms are removed one by one. Forms can share a feed entry or a
+        // photo, so a form's may already have been deleted with another form.
+        if !self.ledger.master_data.clearing() {
+            let missing = self.events.unlisted().filter(|own| !history::is_copy(self.rows, *own));
+            self.found.extend(missing.map(|own| Violation::Change(own.contest, own.station)));
+        }
+        self.found.extend(core::mem::take(&mut self.queue).unpaired().map(Violation::Request));
         // The leaf indexes of the accepted revisions must have no gaps and no duplicates.
-        self.leaves.sort_unstable();
-        let numbered = self.leaves.iter().copied().eq(0..self.ledger.leaves);
+        let numbered = self.events.leaf_indexes().into_iter().eq(0..self.ledger.leaves);
         self.require(numbered || self.ledger.master_data.clearing(), Violation::Ledger("leaves"));
         self.require(self.unlisted_forms == 0, Violation::Neighbours);
         self.counters();
@@ -210,7 +221,9 @@ impl<'a, S: Source> Check<'a, S> {
                 let change = Change { contest: *contest, station: *station, event: *sequence };
                 self.event(change, event);
             }
-            (RowKey::Change(..), Row::Change(change)) => self.change(*change),
+            (&RowKey::Change(index, item), Row::Change(change)) => {
+                self.change(FeedPosition { index, item }, *change)
+            }
             (RowKey::Log, Row::Log(_)) => self.require(self.log.agrees(), Violation::Log),
             (RowKey::Account(id), Row::Account(account)) => self.account(*id, account),
             (RowKey::Contact(scope, id), Row::Contact(_)) => {
@@ -228,10 +241,7 @@ impl<'a, S: Source> Check<'a, S> {
                 self.request(*account, *request, record);
             }
             (RowKey::RequestQueue(sequence), Row::RequestQueue(queued)) => {
-                let record = self.rows.row(&RowKey::Request(queued.account, queued.key));
-                let known =
-                    matches!(record.as_deref(), Some(Row::Request(record)) if record.sequence == *sequence);
-                self.require(known, Violation::Request(*sequence));
+                self.queue.queued(*sequence, queued.account, queued.key);
                 let follows = self.queue_next == Some(*sequence);
                 self.queue_next = if follows { sequence.checked_add(1) } else { None };
             }
@@ -265,10 +275,13 @@ impl<'a, S: Source> Check<'a, S> {
         self.require(known, Violation::Account(id));
     }
 
-    fn change(&mut self, change: Change) {
-        match self.rows.row(&RowKey::Event(change.contest, change.station, change.event)).as_deref() {
-            Some(Row::Event(event)) => self.log.event(change, event),
-            _ => self.found.push(Violation::Change(change.contest, change.station)),
+    fn change(&mut self, position: FeedPosition, change: Change) {
+        match self.events.find(change) {
+            Some(event) => {
+                event.list(position);
+                self.log.event(event.leaf);
+            }
+            None => self.found.push(Violation::Change(change.contest, change.station)),
         }
     }
 
@@ -282,21 +295,11 @@ impl<'a, S: Source> Check<'a, S> {
         self.super_admins += u64::from(counts);
     }
 
-    /// Checks that the change feed lists the event at the event's log position. Also checks that the event's number is
-    /// within the form's event count.
-    fn event(&mut self, listed: Change, event: &Event) {
-        let Change { contest, station, event: sequence } = listed;
-        // While a rehearsal is being cleared, its forms are removed one by one. Forms can share a feed entry or a
-        // photo, so this form's may already have been deleted with another form.
+    /// Checks that the event's number is within the form's event count, and that its import and its photos have rows.
+    fn event(&mut self, own: Change, event: &Event) {
+        let Change { contest, station, event: sequence } = own;
+        self.events.add(own, event);
         let clearing = self.ledger.master_data.clearing();
-        let change = self.rows.row(&RowKey::Change(event.index, event.item));
-        let in_feed = if let Some(Row::Change(change)) = change.as_deref() { Some(*change) } else { None };
-        if in_feed == Some(listed) && history::accepts_form(event.kind) {
-            self.leaves.push(event.leaf_index);
-        }
-        let known =
-            in_feed.is_some_and(|other| other == listed || history::is_copy(self.rows, listed, event, other));
-        self.require(known || clearing, Violation::Change(contest, station));
         let extent = history::extent(self.rows, contest, station);
         let known = extent.is_some_and(|(_, events)| (1..=events).contains(&sequence));
         self.require(known, Violation::History(contest, station));
@@ -310,21 +313,18 @@ impl<'a, S: Source> Check<'a, S> {
         }
     }
 
-    /// Checks that an idempotency record is in the expiry queue. If the stored answer refers to an event, checks that
-    /// the event exists.
+    /// If the stored answer refers to an event, checks that the event exists.
     fn request(&mut self, account: AccountId, key: RequestKey, record: &RequestRecord) {
         self.requests += 1;
-        let queued = self.rows.row(&RowKey::RequestQueue(record.sequence));
-        let placed = matches!(queued.as_deref(), Some(Row::RequestQueue(queued))
-            if (queued.account, queued.key) == (account, key));
+        self.queue.record(record.sequence, account, key);
         let answered = match &record.answer {
             RememberedAnswer::Outcome(_) => true,
             RememberedAnswer::Event(change) => {
                 record.sequence < self.ledger.master_data.first_valid_request
-                    || self.has(&RowKey::Event(change.contest, change.station, change.event))
+                    || self.events.find(*change).is_some()
             }
         };
-        self.require(placed && answered, Violation::Request(record.sequence));
+        self.require(answered, Violation::Request(record.sequence));
     }
 
     /// Checks that each entry of a village's summary matches a form. Also counts the entries, so that `finish` can

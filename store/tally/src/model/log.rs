@@ -1,10 +1,9 @@
 //! Checks the transparency log by rebuilding its Merkle tree from all events of the change feed.
 
-use tlog::tree::{Frontier, leaf_hash};
+use tlog::tree::{Frontier, Hash};
 
-use crate::log::{Entry, LogState};
-use crate::row::{Change, Ledger};
-use crate::station::Event;
+use crate::log::LogState;
+use crate::row::Ledger;
 
 pub(super) struct LogCheck {
     /// The stored transparency log; `None` if there is none. Also `None` if the log's events were removed from the
@@ -23,9 +22,9 @@ impl LogCheck {
         Self { stored, current, tree: Frontier::default(), longer: false }
     }
 
-    pub(super) fn event(&mut self, change: Change, event: &Event) {
+    pub(super) fn event(&mut self, leaf: Hash) {
         if self.stored.as_ref().is_some_and(|log| self.tree.size() < log.size) {
-            self.tree.push(leaf_hash(&Entry::of(change, event).encode()));
+            self.tree.push(leaf);
         } else {
             self.longer = true;
         }

@@ -4,10 +4,12 @@
 //! checks a state, and [`recount`] recomputes its sums independently.
 
 mod complaints;
+mod events;
 mod history;
 pub mod invariants;
 mod log;
 pub mod recount;
+mod requests;
 mod source;
 mod violation;
 

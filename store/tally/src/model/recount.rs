@@ -5,7 +5,6 @@
 
 use alloc::collections::BTreeMap;
 use alloc::string::ToString;
-use alloc::vec::Vec;
 
 use crate::aggregate::{Aggregate, Totals};
 use crate::form::Form;
@@ -68,10 +67,10 @@ impl Recount {
 }
 
 /// The five regions above a station. Except for the nation, their codes are prefixes of the station's 13-digit code.
-fn regions_above(station: StationCode) -> Vec<RegionCode> {
+fn regions_above(station: StationCode) -> impl Iterator<Item = RegionCode> {
     let digits = station.to_string();
-    let cuts = [2, 4, 6, 10].into_iter().filter_map(|cut| RegionCode::parse(digits.get(..cut)?));
-    cuts.chain(RegionCode::parse("0")).collect()
+    let cuts = [2, 4, 6, 10].into_iter().filter_map(move |cut| RegionCode::parse(digits.get(..cut)?));
+    cuts.chain([RegionCode::NATION])
 }
 
 fn add(sum: &mut u64, count: u32) {
