@@ -23,7 +23,7 @@ use tally::account::Role;
 use tally::command::{Command, FormStep, Item, RequestIdentity};
 use tally::form::Form;
 use tally::ids::{RequestKey, hex};
-use tally::outcome::Answer;
+use tally::outcome::{Answer, Outcome};
 use tally::station::Submission;
 
 use super::precheck::{self, Precondition};
@@ -81,6 +81,7 @@ pub(super) async fn submit(
     let checks_replays = parts.headers.contains_key(batch::CHECK_REPLAYS)
         && outcomes.iter().flatten().any(|answer| answer.replay);
     let view = if checks_replays { Some(state.linearizable().await?) } else { None };
+    let is_minimal = parts.headers.get(batch::MINIMAL.0).is_some_and(|wish| wish == batch::MINIMAL.1);
     let mut outcomes = outcomes.into_iter();
     let mut results = Vec::with_capacity(keys.len());
     for (key, validation) in keys.into_iter().zip(validated) {
@@ -88,7 +89,7 @@ pub(super) async fn submit(
             Ok(ready) => {
                 let outcome = outcomes.next().unwrap_or(Err(SubmitError::Unknown));
                 let view = view.as_deref().filter(|_| outcome.as_ref().is_ok_and(|answer| answer.replay));
-                let mut result = result(key, &ready, outcome, id);
+                let mut result = result(key, &ready, outcome, is_minimal, id);
                 // When a retry gets a stored refusal, the refusal includes a digest. That digest identifies the form
                 // that the station had when the request was first refused.
                 let named = || result.problem.as_ref()?.extra.digest.as_ref()?.as_ref();
@@ -232,6 +233,7 @@ fn result(
     key: String,
     ready: &ValidItem,
     outcome: Result<Answer, SubmitError>,
+    is_minimal: bool,
     id: &RequestId,
 ) -> BatchResult {
     let answer = match outcome {
@@ -240,6 +242,9 @@ fn result(
     };
     let subject =
         Subject { form: &ready.form, contest: &ready.target.contest, station: &ready.target.station };
+    if let (Outcome::Refused(refusal), true) = (&answer.outcome, is_minimal) {
+        return refused(key, &outcome::without_proposals(refusal, subject), id);
+    }
     match outcome::accepted(&answer.outcome, subject) {
         Ok((status, accepted)) => BatchResult {
             key,

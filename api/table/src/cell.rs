@@ -64,6 +64,9 @@ const CELL_BREAKS: [char; 4] = [';', '\t', '\r', '\n'];
 
 /// Trims spaces and invisible marks from both ends.
 pub fn trimmed(text: &str) -> &str {
+    if [text.bytes().next(), text.bytes().next_back()].iter().flatten().all(u8::is_ascii_graphic) {
+        return text;
+    }
     text.trim_matches(|letter: char| letter.is_whitespace() || ['\u{feff}', '\u{200b}'].contains(&letter))
 }
 

@@ -68,6 +68,21 @@ async fn batch_returns_one_status_per_item_in_request_order() {
 }
 
 #[tokio::test]
+async fn minimal_answer_lacks_only_the_proposals() {
+    let (world, token) = World::with_officer().await;
+    let mut unbalanced = form();
+    unbalanced["votes"]["100027"] = 61.into();
+    let items = json!([item(&uuid(), SECOND, 0, &unbalanced)]);
+    let mut full = send(&world, &token, &items).await.body["results"][0]["problem"].take();
+    let (headers, body) = ([("prefer", "return=minimal")], json!({"items": items}));
+    let mut reply = world.by(&token, "POST", "/api/v1/batches", &headers, Some(&body)).await;
+    let minimal = reply.body["results"][0]["problem"].take();
+    assert!(full.as_object_mut().expect("a problem").remove("proposals").is_some());
+    full["instance"] = minimal["instance"].clone();
+    assert_eq!(minimal, full);
+}
+
+#[tokio::test]
 async fn malformed_batch_is_refused_whole() {
     let (world, token) = World::with_officer().await;
     let many: Vec<Value> = (0..501).map(|_| item(&uuid(), STATION, 0, &form())).collect();

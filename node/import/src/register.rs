@@ -1,5 +1,6 @@
 //! Loads regions and stations: reads the file, compares it with the cluster, and sends the differences.
 
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 use api_contract::dto::master::{Defined, RegionsBody};
@@ -7,6 +8,7 @@ use api_contract::dto::regions::{RegionChild, RegionPage};
 use api_contract::routes::OfficerCall;
 use api_loading::register::{Register, check_station_count};
 use api_loading::{Comparison, halves};
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use indicatif::ProgressBar;
 use node_client::client::{CallError, Client};
 use node_client::table_file::TableFile;
@@ -17,6 +19,9 @@ use tally::region::RegionCode;
 
 use super::rejects::{Reject, Rejects};
 use super::writer::{Pass, Writer, request};
+
+/// The requests of a dry run do not depend on each other. A node decides two at once.
+const DRY_RUNS_AT_ONCE: usize = 2;
 
 /// A function that adds one row to the register: [`Register::add_region`] or [`Register::add_station`].
 pub type RowReader = fn(&mut Register, &Row) -> Result<(), Fault>;
@@ -112,26 +117,30 @@ async fn send(
     progress: &ProgressBar,
 ) -> Result<(), CallError> {
     let define = |body: &RegionsBody| request(OfficerCall::DefineRegions, body);
-    let mut has_halved = false;
-    for body in comparison.bodies() {
+    let (counts, has_halved) = (RefCell::new(defined), Cell::new(false));
+    let send_whole = async |body: RegionsBody| {
         let mut waiting = vec![body];
         while let Some(body) = waiting.pop() {
-            let parents = comparison.parents_of(&body).as_ref().map(define).transpose()?;
+            let parents = (writer.pass != Pass::Store).then(|| comparison.parents_of(&body)).flatten();
+            let parents = parents.as_ref().map(define).transpose()?;
             match writer.send(define(&body)?, parents.as_slice()).await {
                 Err(CallError::Problem(problem)) => {
                     waiting.extend(halves(body, &problem).ok_or(CallError::Problem(problem))?);
-                    has_halved = true;
+                    has_halved.set(true);
                 }
                 answer => {
-                    defined.add(answer?);
+                    counts.borrow_mut().add(answer?);
                     progress.inc(tally::units::to_u64(body.regions.len() + body.stations.len()));
                 }
             }
         }
-    }
+        Ok::<_, CallError>(())
+    };
+    let at_once = if writer.pass == Pass::Store { 1 } else { DRY_RUNS_AT_ONCE };
+    stream::iter(comparison.bodies()).map(send_whole).buffered(at_once).try_collect::<()>().await?;
     // A refused request may have stored its first stations, which its halves then report as unchanged.
-    if has_halved {
-        defined.clone_from(&comparison.counts);
+    if has_halved.get() {
+        counts.into_inner().clone_from(&comparison.counts);
     }
     Ok(())
 }

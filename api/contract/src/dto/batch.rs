@@ -82,6 +82,9 @@ pub struct BatchResults {
 /// The request header that makes the node fill in [`BatchResult::superseded`].
 pub const CHECK_REPLAYS: &str = "rakit-check-replays";
 
+/// The request header and its value (RFC 7240) that make the node leave out a refusal's proposals.
+pub const MINIMAL: (&str, &str) = ("prefer", "return=minimal");
+
 /// Result of one item: a receipt with state and flags, or a problem.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct BatchResult {

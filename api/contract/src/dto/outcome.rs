@@ -76,6 +76,15 @@ pub fn unexpected(outcome: &Outcome) -> Problem {
 
 /// Converts a refusal to a problem, with details from the form.
 pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
+    let mut problem = without_proposals(refusal, subject);
+    if matches!(refusal, Refusal::ConfirmationRequired { .. }) {
+        problem.extra.proposals = Some(proposals(subject));
+    }
+    problem
+}
+
+/// Like [`refused`], for a client that shows no proposals. Finding them costs several times as much as storing a form.
+pub fn without_proposals(refusal: &Refusal, subject: Subject<'_>) -> Problem {
     let mut problem = Problem::of_refusal(refusal);
     match refusal {
         Refusal::InvalidForm(problems) => {
@@ -84,7 +93,6 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
         }
         Refusal::ConfirmationRequired { flags, reason_missing, photo_missing } => {
             problem.extra.flags = Some(Flag::all(flags, subject));
-            problem.extra.proposals = Some(proposals(subject));
             let missing = match (reason_missing, photo_missing) {
                 (true, true) => Some(texts::confirmation_needs_both()),
                 // The form breaks no rule, so it needs no confirmation. It needs a reason only because it is a

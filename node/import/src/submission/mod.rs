@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api_contract::client::{Call, ClientError};
-use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults, CHECK_REPLAYS};
+use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults, CHECK_REPLAYS, MINIMAL};
 use api_contract::dto::form::Form;
 use api_contract::dto::imports::IMPORT_HEADER;
 use api_contract::dto::outcome::Moved;
@@ -200,8 +200,9 @@ impl Sender<'_> {
         while !batch.is_empty() {
             let body = BatchBody { items: batch.iter().map(|submission| submission.item.clone()).collect() };
             let call = self.write_call("/api/v1/batches".to_owned()).and_then(|call| call.with_json(&body));
-            let call =
-                call.and_then(|call| call.with_header(CHECK_REPLAYS, "true")).map_err(CallError::from)?;
+            let call = call
+                .and_then(|call| call.with_header(CHECK_REPLAYS, "true")?.with_header(MINIMAL.0, MINIMAL.1))
+                .map_err(CallError::from)?;
             let call = self.unless_dry_run(call, &body.items, &accepted)?;
             let answer = self.client.call::<BatchResults>(&call).await?;
             let mut results: BTreeMap<String, _> =
