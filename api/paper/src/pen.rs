@@ -53,14 +53,43 @@ impl<'a> Pen<'a> {
     }
 
     /// Draws the dashed outline of a rectangle, which is `[left, bottom, width, height]`.
-    pub fn cutting_lines(&mut self, rectangle: [f32; 4]) {
+    pub fn cutting_lines(&mut self, [left, bottom, width, height]: [f32; 4]) {
+        let Some(rectangle) = Rect::from_xywh(left, self.height - bottom - height, width, height) else {
+            return;
+        };
+        let mut path = PathBuilder::new();
+        path.push_rect(rectangle);
         let dash = Some(StrokeDash { array: vec![2.0, 2.0], offset: 0.0 });
-        self.draw(self.path_of([rectangle]), Some(Stroke { width: 0.3, dash, ..Stroke::default() }));
+        self.draw(path, Some(Stroke { width: 0.3, dash, ..Stroke::default() }));
     }
 
-    /// Fills rectangles. Each is `[left, bottom, width, height]`.
-    pub fn fill(&mut self, rectangles: impl IntoIterator<Item = [f32; 4]>) {
-        self.draw(self.path_of(rectangles), None);
+    /// Fills the dark cells of a square that has `cells` rows and columns. Row 0 is at the top.
+    pub fn grid(
+        &mut self,
+        side: f32,
+        (left, bottom): (f32, f32),
+        cells: u8,
+        is_dark: impl Fn(u8, u8) -> bool,
+    ) {
+        // Whole numbers are much shorter to write and to compress than points.
+        let mut path = PathBuilder::new();
+        for row in 0..cells {
+            let mut start = None;
+            for column in 0..=cells {
+                if column < cells && is_dark(row, column) {
+                    start.get_or_insert(column);
+                } else if let Some(run) = start
+                    .take()
+                    .and_then(|start| Rect::from_xywh(start.into(), row.into(), (column - start).into(), 1.0))
+                {
+                    path.push_rect(run);
+                }
+            }
+        }
+        let (scale, top) = (side / f32::from(cells), self.height - bottom - side);
+        self.surface.push_transform(&Transform::from_row(scale, 0.0, 0.0, scale, left, top));
+        self.draw(path, None);
+        self.surface.pop();
     }
 
     pub fn logo(&mut self, Logo(image): &Logo, side: f32, (left, bottom): (f32, f32)) {
@@ -68,16 +97,6 @@ impl<'a> Pen<'a> {
         self.surface.push_transform(&Transform::from_translate(left, self.height - bottom - side));
         self.surface.draw_image(image.clone(), square);
         self.surface.pop();
-    }
-
-    fn path_of(&self, rectangles: impl IntoIterator<Item = [f32; 4]>) -> PathBuilder {
-        let mut path = PathBuilder::new();
-        for [left, bottom, width, height] in rectangles {
-            if let Some(rectangle) = Rect::from_xywh(left, self.height - bottom - height, width, height) {
-                path.push_rect(rectangle);
-            }
-        }
-        path
     }
 
     /// Without a stroke, the library fills the path.

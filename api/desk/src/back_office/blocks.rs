@@ -3,7 +3,7 @@
 //! Blocks hold plain text. A single template renders them and escapes everything.
 
 use api_site::export::{Column, Sheet, Value};
-use qrcode::{Color, EcLevel, QrCode};
+use fast_qr::{ECL, QRBuilder};
 
 /// Columns that are renamed in exports, as (heading on the page, heading in the export). Programs rely on the export
 /// headings.
@@ -185,11 +185,10 @@ impl Block {
 
     /// Encodes text as a QR code. `None` if it is too long.
     pub(super) fn qr_code(text: &str, label: &str) -> Option<Self> {
-        let code = QrCode::with_error_correction_level(text, EcLevel::M).ok()?;
-        let side = code.width();
-        let colors = code.to_colors();
-        let dark = colors.chunks(side.max(1)).enumerate().flat_map(|(line, row)| {
-            let modules = row.iter().enumerate().filter(|(_, color)| **color == Color::Dark);
+        let code = QRBuilder::new(text).ecl(ECL::M).build().ok()?;
+        let side = code.size;
+        let dark = (0..side).flat_map(|line| {
+            let modules = code[line].iter().enumerate().filter(|(_, module)| module.value());
             modules.map(move |(column, _)| format!("M{column} {line}h1v1h-1z"))
         });
         Some(Self::QrCode { side, path: dark.collect(), label: label.to_owned() })

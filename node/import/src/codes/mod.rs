@@ -13,7 +13,9 @@ mod store;
 
 use std::collections::BTreeMap;
 use std::io;
+use std::num::NonZero;
 use std::path::Path;
+use std::thread;
 
 use api_contract::dto::session::App;
 use api_loading::accounts::AccountRow;
@@ -106,7 +108,7 @@ pub fn print_together(
 }
 
 /// Writes one sheet per district for the accounts that have a code, and the guide if an officer is among them. Returns
-/// the number of cards, which `progress` counts: a province takes over a minute.
+/// the number of cards, which `progress` counts. Each core prints one district at a time.
 pub fn print(
     rows: &[AccountRow],
     issued: &CodeStore,
@@ -123,10 +125,21 @@ pub fn print(
     let districts = imprint.cards(rows, issued);
     let printed = count(&districts);
     progress.set_length(printed);
-    for (district, cards) in districts {
-        write(&format!("kode-{district}.pdf"), &|paper| sheet::print(paper, &cards, &imprint.issuer))?;
-        progress.inc(units::to_u64(cards.len()));
-    }
+    let cores = thread::available_parallelism().map_or(1, NonZero::get);
+    let print_share = |core: usize| {
+        districts.iter().skip(core).step_by(cores).try_for_each(|(district, cards)| {
+            write(&format!("kode-{district}.pdf"), &|paper| sheet::print(paper, cards, &imprint.issuer))?;
+            progress.inc(units::to_u64(cards.len()));
+            Ok::<_, Failure>(())
+        })
+    };
+    thread::scope(|scope| {
+        let start = |core| thread::Builder::new().spawn_scoped(scope, move || print_share(core));
+        let printers: io::Result<Vec<_>> = (0..cores).map(start).collect();
+        let mut printers = printers.map_err(|error| Failure::failed(error.to_string()))?.into_iter();
+        printers
+            .try_for_each(|printer| printer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    })?;
     if needs_guide(rows, issued) {
         write(GUIDE_FILE, &|paper| {
             imprint.print_guide(paper);

@@ -4,9 +4,9 @@
 
 use std::io;
 
+use fast_qr::{ECL, QRBuilder};
 use paper::Weight::{self, Bold, Plain};
 use paper::{LONG_SIDE as PAGE_HEIGHT, Paper, Pen};
-use qrcode::{Color, EcLevel, QrCode};
 
 use super::card::{Card, SmsSection};
 use super::issuer::Issuer;
@@ -106,26 +106,10 @@ fn draw(pen: &mut Pen<'_>, card: &Card, issuer: &Issuer, (left, top): (f32, f32)
     draw_qr_code(pen, &card.address, (left + CARD_WIDTH - PADDING - QR_SIDE, top - PADDING - QR_SIDE))
 }
 
-/// Draws the QR code, with one rectangle per run of dark modules.
-fn draw_qr_code(pen: &mut Pen<'_>, text: &str, (left, bottom): (f32, f32)) -> io::Result<()> {
-    let code = QrCode::with_error_correction_level(text, EcLevel::M)
-        .map_err(|error| io::Error::other(error.to_string()))?;
-    let width = code.width();
-    let dark: Vec<bool> = code.to_colors().into_iter().map(|color| color == Color::Dark).collect();
-    let module = QR_SIDE / f32::from(u16::try_from(width).unwrap_or(u16::MAX));
-    let place = |number: usize| f32::from(u16::try_from(number).unwrap_or(u16::MAX)) * module;
-    let mut runs = Vec::new();
-    for (row, modules) in dark.chunks(width).enumerate() {
-        let bottom = bottom + QR_SIDE - place(row + 1);
-        let mut column = 0;
-        while column < width {
-            let run = modules.iter().skip(column).take_while(|dark| **dark).count();
-            if run > 0 {
-                runs.push([left + place(column), bottom, place(run), module]);
-            }
-            column += run.max(1);
-        }
-    }
-    pen.fill(runs);
+fn draw_qr_code(pen: &mut Pen<'_>, text: &str, corner: (f32, f32)) -> io::Result<()> {
+    let code =
+        QRBuilder::new(text).ecl(ECL::M).build().map_err(|error| io::Error::other(error.to_string()))?;
+    let modules = u8::try_from(code.size).map_err(io::Error::other)?;
+    pen.grid(QR_SIDE, corner, modules, |row, column| code[usize::from(row)][usize::from(column)].value());
     Ok(())
 }
