@@ -109,15 +109,16 @@ pub fn aggregate(
     }
 }
 
-/// The current forms of a village, by station. If `id` identifies an election, each form's votes are summed by party.
+/// The current forms of a region, by station. If `id` identifies an election, each form's votes are summed by party, and the
+/// region must lie in one constituency.
 pub(crate) fn tallies_of(
     view: &dyn StateView,
     id: &ContestId,
-    village: RegionCode,
+    region: RegionCode,
 ) -> Result<Vec<(StationCode, Tally)>, ReadError> {
-    let Some(election) = view.catalog().election(id) else { return view.tallies_of(id, village) };
-    let Some(contest) = election.only_contest_in(village) else { return Ok(Vec::new()) };
-    let mut tallies = view.tallies_of(&contest.id, village)?;
+    let Some(election) = view.catalog().election(id) else { return view.tallies_of(id, region) };
+    let Some(contest) = election.only_contest_in(region) else { return Ok(Vec::new()) };
+    let mut tallies = view.tallies_of(&contest.id, region)?;
     for (_, tally) in &mut tallies {
         sum_by_party(election, &contest.id, tally);
     }

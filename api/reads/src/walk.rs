@@ -49,17 +49,19 @@ pub fn passed(after: Option<StationCode>, region: RegionCode) -> bool {
     above.is_some_and(|above| region.number() < above.number())
 }
 
-/// A village's stations that take part in a contest, each with its form, in code order.
+/// A region's stations that take part in a contest, each with its form, in code order. For an election, the region must
+/// lie in one constituency.
 pub fn with_forms(
     view: &dyn StateView,
     contest: &Contest,
-    village: RegionCode,
+    region: RegionCode,
 ) -> Result<Vec<(Station, Option<Tally>)>, ReadError> {
     let view = &*ContestView::of(view, contest);
-    let ballot = elections::narrowed(view, contest, village);
-    let mut tallies = elections::tallies_of(view, &contest.id, village)?.into_iter().peekable();
-    let mut stations = Vec::new();
-    for station in view.stations_of(village)? {
+    let ballot = elections::narrowed(view, contest, region);
+    let mut tallies = elections::tallies_of(view, &contest.id, region)?.into_iter().peekable();
+    let registered = view.stations_of(region)?;
+    let mut stations = Vec::with_capacity(registered.len());
+    for station in registered {
         while tallies.next_if(|(other, _)| *other < station.code).is_some() {}
         let tally = tallies.next_if(|(other, _)| *other == station.code).map(|(_, tally)| tally);
         if ballot.held_at(station.code) {
@@ -69,15 +71,15 @@ pub fn with_forms(
     Ok(stations)
 }
 
-/// The stations of a village that had an irregular count, such as a recount. Each station comes with the kind of its
-/// last such count.
+/// The stations of a region that had an irregular count, such as a recount. Each station comes with the kind of its
+/// last such count. For an election, the region must lie in one constituency.
 pub fn count_kinds(
     view: &dyn StateView,
     contest: &Contest,
-    village: RegionCode,
+    region: RegionCode,
 ) -> Result<BTreeMap<StationCode, CountKind>, ReadError> {
-    let (id, mut kinds) = (elections::narrowed(view, contest, village).id, BTreeMap::new());
-    let Some((first, last)) = village.stations() else { return Ok(kinds) };
+    let (id, mut kinds) = (elections::narrowed(view, contest, region).id, BTreeMap::new());
+    let Some((first, last)) = region.station_range() else { return Ok(kinds) };
     view.rows(&RowKey::Event(id, first, 0), &RowKey::Event(id, last, u32::MAX), &mut |key, row| {
         if let (RowKey::Event(_, station, _), Row::Event(event)) = (key, row) {
             let mark = event.count_kind.mark_after(kinds.remove(&station));

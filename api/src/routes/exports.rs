@@ -1,7 +1,7 @@
 //! Downloads of results as files.
 //!
-//! Invariant: a file is served complete, with its length, entity tag and log index, or not at all. Each request takes
-//! one of a limited number of slots, and no single address can occupy all export jobs.
+//! Invariant: a client can tell a whole file from one that was cut off. Each request takes one of a limited number of
+//! slots, and no single address can occupy all export jobs.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -14,14 +14,15 @@ use api_http::{AddressCounters, Share};
 use api_reads::elections;
 use api_reads::ports::Consistency;
 use api_reads::slots::address_busy;
-use api_site::export::region::{ExportFile, ExportFreshness, Failure, Format, Order, make};
+use api_site::export::region::{ExportFile, ExportFreshness, Failure, Format, Moment, Order, make};
 use api_site::page::accepts_gzip;
 use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::header::{
-    ACCEPT_ENCODING, CONTENT_DISPOSITION, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, ETAG, VARY,
+    ACCEPT_ENCODING, CONTENT_DISPOSITION, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE, ETAG,
+    IF_NONE_MATCH, VARY,
 };
-use axum::http::{HeaderMap, HeaderValue};
+use axum::http::{HeaderMap, HeaderValue, Method, Version};
 use axum::response::Response;
 use futures_util::FutureExt as _;
 use tally::row::Ledger;
@@ -43,7 +44,7 @@ pub(super) async fn download(
     Path((contest, file)): Path<(String, String)>,
     ClientAddress(address): ClientAddress,
     params: Params,
-    headers: HeaderMap,
+    (method, protocol, headers): (Method, Version, HeaderMap),
 ) -> Result<Response, Problem> {
     let options = params.read_options()?;
     let view = state.view(options).await?;
@@ -66,10 +67,14 @@ pub(super) async fn download(
     let accepted = headers.get_all(ACCEPT_ENCODING).iter().any(|value| accepts_gzip(value.as_bytes()));
     let packed = format.packs() && accepted;
     let order = Order { contest: contest.id, region, format, packed };
-    let export = get_or_build(&state, address, order, ExportFreshness { epoch, version, index }).await?;
+    // The other requests need the whole file's length or hash. HTTP/1.0 has no other way to mark the end.
+    let may_grow =
+        method == Method::GET && protocol >= Version::HTTP_11 && !headers.contains_key(IF_NONE_MATCH);
+    let export =
+        get_or_build(&state, address, order, ExportFreshness { epoch, version, index, may_grow }).await?;
     let mut response = Response::new(Body::empty());
-    describe(response.headers_mut(), &export, order);
-    let (index, confirmed) = export.moment();
+    describe(response.headers_mut(), &export, order, epoch);
+    let Moment { index, confirmed, .. } = export.moment;
     // If the file and this request's view have the same log index, they are equally fresh. Then use the view's
     // confirmation time, because it may be the later one.
     let confirmed = if index == stamp.index { stamp.confirmed } else { confirmed };
@@ -99,9 +104,9 @@ async fn get_or_build(
     freshness: ExportFreshness,
 ) -> Result<Arc<ExportFile>, Problem> {
     let api = state.api.clone();
-    let export = state.api.0.exports.get(order, freshness, move |disk_usage| {
+    let export = state.api.0.exports.get(order, freshness, move |slot| {
         let share = api.0.orders.begin(address)?;
-        let job = make(api.0.ports.clone(), order, disk_usage);
+        let job = make(api.0.ports.clone(), order, slot);
         let counted = async move {
             let _share = share;
             job.await
@@ -134,9 +139,13 @@ fn problem(failure: Failure, index: u64) -> Problem {
     }
 }
 
-fn describe(headers: &mut HeaderMap, export: &ExportFile, order: Order) {
+fn describe(headers: &mut HeaderMap, export: &ExportFile, order: Order, epoch: u64) {
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(order.format.media_type()));
-    headers.insert(CONTENT_LENGTH, HeaderValue::from(export.size()));
+    let tag = export.tag();
+    if tag.is_some() {
+        headers.insert(CONTENT_LENGTH, HeaderValue::from(export.size()));
+    }
+    let tag = tag.unwrap_or_else(|| format!("W/\"{epoch}-{}\"", export.moment.index));
     if order.format.packs() {
         headers.insert(VARY, HeaderValue::from_static("Accept-Encoding"));
     }
@@ -145,7 +154,7 @@ fn describe(headers: &mut HeaderMap, export: &ExportFile, order: Order) {
     }
     let name =
         format!("attachment; filename=\"{}-{}.{}\"", order.contest, order.region, order.format.ending());
-    for (header, text) in [(CONTENT_DISPOSITION, name), (ETAG, export.tag().to_owned())] {
+    for (header, text) in [(CONTENT_DISPOSITION, name), (ETAG, tag)] {
         headers.extend(HeaderValue::from_str(&text).ok().map(|value| (header, value)));
     }
 }

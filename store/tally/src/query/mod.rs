@@ -130,9 +130,9 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Station(station))?, Station))
     }
 
-    /// The stations of a village that are not withdrawn, by code.
-    fn stations_of(&self, village: RegionCode) -> Result<Vec<Station>, Self::Error> {
-        let Some((first, last)) = village.stations() else { return Ok(Vec::new()) };
+    /// The stations of a region that are not withdrawn, by code.
+    fn stations_of(&self, region: RegionCode) -> Result<Vec<Station>, Self::Error> {
+        let Some((first, last)) = region.station_range() else { return Ok(Vec::new()) };
         collect(self, &RowKey::Station(first), &RowKey::Station(last), NO_LIMIT, |_, row| {
             of_kind!(Some(row), Station).filter(|station| station.withdrawal.is_none())
         })
@@ -183,13 +183,13 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Tally(*contest, station))?, Tally))
     }
 
-    /// The current forms of a village's stations, sorted by station code.
+    /// The current forms of a region's stations, sorted by station code.
     fn tallies_of(
         &self,
         contest: &ContestId,
-        village: RegionCode,
+        region: RegionCode,
     ) -> Result<Vec<(StationCode, Tally)>, Self::Error> {
-        let Some((first, last)) = village.stations() else { return Ok(Vec::new()) };
+        let Some((first, last)) = region.station_range() else { return Ok(Vec::new()) };
         let first = RowKey::Tally(*contest, first);
         let last = RowKey::Tally(*contest, last);
         collect(self, &first, &last, NO_LIMIT, |key, row| match (key, row) {

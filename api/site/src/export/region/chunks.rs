@@ -37,9 +37,8 @@ impl Chunks {
                 return if order.packed { writer::packed(&report) } else { Ok(report) }.map(Self::Whole);
             }
         };
-        let villages =
-            stations::Villages::below(view, Arc::new(standing.contest().clone()), standing.code())?;
-        let writer = writer::StationsWriter::new(villages, &standing, kind, order.packed)?;
+        let areas = stations::Areas::below(view, Arc::new(standing.contest().clone()), standing.code())?;
+        let writer = writer::StationsWriter::new(areas, &standing, kind, order.packed)?;
         Ok(Self::Stations(Box::new(writer)))
     }
 

@@ -12,8 +12,9 @@ use api_reads::standing::{Contestant, Standing};
 use tally::contest::Contest;
 use tally::form::{Ballots, Form, People};
 use tally::region::Level;
-use tally::station::{CountKind, Station, Tally};
+use tally::station::CountKind;
 
+use super::stations::Line;
 use super::totals::StationTotals;
 use crate::export::sheet::Value;
 use crate::web::state_words;
@@ -32,6 +33,8 @@ const PLACE_HEADINGS: [(&str, u16); 8] = [
 ];
 const LAST_HEADINGS: [(&str, u16); 2] = [("Kode pemilihan", 18), ("Jenis penghitungan", 28)];
 const BOX_WIDTH_MAX: usize = 80;
+/// No row has more columns beside those of options and parties.
+const OTHER_COLUMNS_MAX: usize = 40;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Columns {
@@ -78,18 +81,12 @@ impl Table {
         }
     }
 
-    /// A station's row. A counted form is also added to the totals. `names` go from the nation to the village.
-    pub(super) fn row(
-        &mut self,
-        contest: &Contest,
-        names: &[String],
-        station: &Station,
-        tally: Option<&Tally>,
-        kind: Option<CountKind>,
-    ) -> Vec<Value> {
+    /// A station's row. A counted form is also added to the totals.
+    pub(super) fn row(&mut self, contest: &Contest, line: Line<'_>) -> Vec<Value> {
+        let Line { names, station, tally, kind } = line;
         let (code, for_people) = (station.code.to_string(), self.columns == Columns::People);
-        let mut row =
-            vec![Value::Text(if for_people { table::cell::dotted(&code).into_owned() } else { code })];
+        let mut row = Vec::with_capacity(OTHER_COLUMNS_MAX + contest.options.len() + self.parties.len());
+        row.push(Value::Text(if for_people { table::cell::dotted(&code).into_owned() } else { code }));
         let levels = (usize::from(for_people)..Level::ALL.len())
             .map(|level| names.get(level).cloned().unwrap_or_default());
         row.extend(levels.map(Value::Text));

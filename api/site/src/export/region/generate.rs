@@ -1,34 +1,20 @@
 //! Generates one export file.
 //!
-//! The file shows the state as it was when generation started. The file's size counts against the disk budget until the
-//! file has left the cache and its last download has ended. If generation is abandoned, the partial file is deleted.
+//! The file shows the state as it was when generation started. If generation is abandoned, the partial file is deleted.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::AtomicU64;
 
 use api_contract::dto::roles::DiskState;
 use api_contract::limits::WORKBOOK_STATIONS_MAX;
 use api_reads::elections;
-use api_reads::ports::{AttachmentError, ConfirmationTime, Content, Ports, ScratchFile};
+use api_reads::ports::{AttachmentError, Ports, ScratchFile};
 use api_reads::standing::Standing;
-use bytes::Bytes;
-use futures_util::future::BoxFuture;
-use sha2::{Digest as _, Sha256};
-use tally::ids::hex;
-use tally::units;
+use tokio::sync::oneshot;
 
 use super::chunks::{Chunks, Source};
+use super::file::{ExportFile, FileWriter, Moment};
 use super::order::{Format, Order};
-
-pub struct ExportFile {
-    pub(super) content: Box<dyn ScratchFile>,
-    pub(super) disk_usage: ExportDiskUsage,
-    pub(super) tag: String,
-    /// The version of the region's sums in this file.
-    pub(super) version: u64,
-    pub(super) index: u64,
-    pub(super) confirmed: ConfirmationTime,
-}
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Failure {
@@ -51,50 +37,18 @@ pub enum Failure {
 
 pub(super) type Outcome = Result<Arc<ExportFile>, Failure>;
 
-/// One file's disk usage, included in the shared total until dropped.
-pub struct ExportDiskUsage {
-    bytes: u64,
-    all: Arc<AtomicU64>,
+/// What a job needs from the cache to begin its file.
+pub struct ExportSlot {
+    /// The total size of all export files.
+    pub(super) disk_usage: Arc<AtomicU64>,
+    pub(super) begun: oneshot::Sender<Arc<ExportFile>>,
 }
 
-impl ExportDiskUsage {
-    pub(super) fn new(all: &Arc<AtomicU64>) -> Self {
-        Self { bytes: 0, all: Arc::clone(all) }
-    }
-
-    /// Adds `bytes` to the file's usage and the total.
-    pub(super) fn add(&mut self, bytes: u64) {
-        self.bytes += bytes;
-        self.all.fetch_add(bytes, Ordering::Relaxed);
-    }
-}
-
-impl Drop for ExportDiskUsage {
-    fn drop(&mut self) {
-        self.all.fetch_sub(self.bytes, Ordering::Relaxed);
-    }
-}
-
-impl ExportFile {
-    /// The file size, in bytes.
-    pub const fn size(&self) -> u64 {
-        self.disk_usage.bytes
-    }
-
-    /// The `ETag`, including its quotes.
-    pub fn tag(&self) -> &str {
-        &self.tag
-    }
-
-    /// The log index of the state that the file shows, and when that state was last confirmed to be current.
-    pub const fn moment(&self) -> (u64, ConfirmationTime) {
-        (self.index, self.confirmed)
-    }
-}
-
-impl Content for ExportFile {
-    fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>> {
-        self.content.read(offset, length)
+impl ExportSlot {
+    pub(super) fn begin(self, content: Box<dyn ScratchFile>, moment: Moment) -> FileWriter {
+        let writer = FileWriter::new(content, moment, self.disk_usage);
+        drop(self.begun.send(Arc::clone(&writer.file)));
+        writer
     }
 }
 
@@ -141,16 +95,16 @@ fn has_disk_space(ports: &Ports) -> bool {
 }
 
 /// Generates the requested file from the current state.
-pub async fn make(ports: Ports, order: Order, mut disk_usage: ExportDiskUsage) -> Outcome {
+pub async fn make(ports: Ports, order: Order, slot: ExportSlot) -> Outcome {
     if !has_disk_space(&ports) {
         return Err(Failure::DiskFull);
     }
-    let mut content = ports.scratch.begin().await.map_err(|error| disk_failure(&error))?;
+    let content = ports.scratch.begin().await.map_err(|error| disk_failure(&error))?;
     let source = run_blocking(move || source(&ports, order)).await??;
-    let version = source.standing.version();
-    let (index, confirmed) = (source.view.index(), source.view.confirmed());
+    let Source { view, standing } = &source;
+    let moment = Moment { version: standing.version(), index: view.index(), confirmed: view.confirmed() };
     let mut chunks = run_blocking(move || Chunks::of(source, order)).await?.map_err(failed)?;
-    let mut digest = Sha256::new();
+    let mut writer = slot.begin(content, moment);
     loop {
         let (back, chunk) = run_blocking(move || {
             let chunk = chunks.next();
@@ -159,16 +113,11 @@ pub async fn make(ports: Ports, order: Order, mut disk_usage: ExportDiskUsage) -
         .await?;
         chunks = back;
         let (bytes, last) = chunk.map_err(failed)?;
-        digest.update(&bytes);
         if !bytes.is_empty() {
-            disk_usage.add(units::to_u64(bytes.len()));
-            content.write(Bytes::from(bytes)).await.map_err(|error| disk_failure(&error))?;
+            writer.write(bytes.into()).await.map_err(|error| disk_failure(&error))?;
         }
         if last {
-            break;
+            return Ok(writer.finish());
         }
     }
-    let digest = digest.finalize();
-    let tag = format!("\"{}\"", hex(digest.get(..16).unwrap_or_default()));
-    Ok(Arc::new(ExportFile { content, disk_usage, tag, version, index, confirmed }))
 }

@@ -6,6 +6,7 @@
 mod cdf;
 mod chunks;
 mod columns;
+mod file;
 mod generate;
 mod order;
 mod service;
@@ -17,6 +18,7 @@ mod writer;
 #[cfg(test)]
 pub(crate) mod tests;
 
-pub use generate::{ExportDiskUsage, ExportFile, Failure, make};
+pub use file::{ExportFile, Moment};
+pub use generate::{ExportSlot, Failure, make};
 pub use order::{Format, Order};
 pub use service::{ExportFreshness, Exports};

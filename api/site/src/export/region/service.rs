@@ -2,6 +2,7 @@
 //!
 //! One file is generated at a time, with a bounded queue. Generation continues after a request times out, and a file
 //! stays cached until a newer one is ready. A retry therefore gets a file even if more forms have arrived meanwhile.
+//! A file that takes long is sent while it grows.
 //! There is one size limit for the cached files, and one for all open files.
 
 use std::sync::Arc;
@@ -10,10 +11,11 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{Semaphore, oneshot, watch};
 use tokio::time::Instant;
 
-use super::generate::{ExportDiskUsage, ExportFile, Failure, Outcome};
+use super::file::ExportFile;
+use super::generate::{ExportSlot, Failure, Outcome};
 use super::order::Order;
 
 /// Maximum exports running or queued.
@@ -33,6 +35,8 @@ const GENERATION_MAX: Duration = Duration::from_mins(1);
 const LIFETIME: Duration = RENEWED_AFTER.saturating_add(QUEUE_MAX).saturating_add(GENERATION_MAX);
 /// How long a request waits for its export file. Generation of the file continues after this timeout.
 const WAIT_MAX: Duration = Duration::from_secs(25);
+/// A file that is not whole this long after its turn began is sent while it grows, and so without its length.
+const WHOLE_WITHIN: Duration = Duration::from_secs(2);
 
 /// A future that generates one export file. It holds its resources until it finishes or is dropped.
 type ExportJob = BoxFuture<'static, Outcome>;
@@ -45,11 +49,13 @@ pub struct ExportFreshness {
     pub version: u64,
     /// The minimum log index. A file generated at a lower index is never served, not even as a fallback.
     pub index: u64,
+    /// Whether the client accepts a file that is still being generated.
+    pub may_grow: bool,
 }
 
 impl ExportFreshness {
     fn met_by(self, file: &ExportFile) -> bool {
-        file.version >= self.version && file.index >= self.index
+        file.moment.version >= self.version && file.moment.index >= self.index
     }
 }
 
@@ -67,7 +73,15 @@ impl CachedExport {
     }
 }
 
-type JobReceiver = watch::Receiver<Option<Result<CachedExport, Failure>>>;
+#[derive(Clone)]
+enum Stage {
+    Waiting,
+    /// The file has been growing for [`WHOLE_WITHIN`].
+    Growing(Arc<ExportFile>),
+    Ended(Result<CachedExport, Failure>),
+}
+
+type JobReceiver = watch::Receiver<Stage>;
 
 /// The cache entry for one contest, region and format.
 struct Entry {
@@ -78,6 +92,8 @@ struct Entry {
     finished: Option<CachedExport>,
     /// The job that is generating the next file, if any.
     next: Option<JobReceiver>,
+    /// Whether the last job failed.
+    has_failed: bool,
 }
 
 enum ExportLookup {
@@ -86,6 +102,8 @@ enum ExportLookup {
     Pending {
         next: JobReceiver,
         older: Option<Arc<ExportFile>>,
+        /// False if the last job failed and `older` exists: a growing file might break off again.
+        may_grow: bool,
     },
 }
 
@@ -96,11 +114,12 @@ impl Entry {
             // Check whether the task has ended before reading its result. In the opposite order, a result sent between
             // the two steps would be lost.
             let gone = next.has_changed().is_err();
-            let outcome = next.borrow().clone();
-            if gone || outcome.is_some() {
+            let stage = next.borrow().clone();
+            if gone || matches!(stage, Stage::Ended(_)) {
                 self.next = None;
+                self.has_failed = !matches!(stage, Stage::Ended(Ok(_)));
             }
-            if let Some(Ok(finished)) = outcome {
+            if let Stage::Ended(Ok(finished)) = stage {
                 self.finished = Some(finished);
             }
         }
@@ -116,7 +135,8 @@ impl Entry {
         now: Instant,
         begin: impl FnOnce() -> Result<JobReceiver, Failure>,
     ) -> Result<ExportLookup, Failure> {
-        let recent_enough = self.finished.as_ref().filter(|finished| finished.file.index >= wanted.index);
+        let recent_enough =
+            self.finished.as_ref().filter(|finished| finished.file.moment.index >= wanted.index);
         let young = recent_enough.filter(|finished| finished.age(now) < RENEWED_AFTER);
         if let Some(finished) = young.filter(|finished| wanted.met_by(&finished.file)) {
             return Ok(ExportLookup::Done(Arc::clone(&finished.file)));
@@ -131,11 +151,12 @@ impl Entry {
                 Err(failure) => return older.map(ExportLookup::Done).ok_or(failure),
             }
         };
+        let may_grow = wanted.may_grow && !(self.has_failed && older.is_some());
         Ok(match older {
             // Generating this export takes longer than a request may wait. Serve the older file, because a client that
             // waits for the new file would always time out.
             Some(file) if late => ExportLookup::Done(file),
-            older => ExportLookup::Pending { next, older },
+            older => ExportLookup::Pending { next, older, may_grow },
         })
     }
 }
@@ -159,7 +180,8 @@ impl ExportCache {
         self.clock += 1;
         let place = self.entries.iter().position(|entry| entry.order == order);
         let known = place.map(|place| self.entries.swap_remove(place)).filter(|entry| entry.epoch == epoch);
-        let entry = known.unwrap_or(Entry { order, epoch, used: 0, finished: None, next: None });
+        let entry =
+            known.unwrap_or(Entry { order, epoch, used: 0, finished: None, next: None, has_failed: false });
         Entry { used: self.clock, ..entry }
     }
 
@@ -201,26 +223,28 @@ impl Default for Exports {
 }
 
 impl Exports {
-    /// Returns an up-to-date export file if one is ready in time. Otherwise falls back to the newest cached file,
-    /// provided that its log index is at least `wanted.index`. `begin` creates the export job. It runs once per
-    /// generated file, however many requests wait for that file.
+    /// Returns an up-to-date export file if one is ready in time. Otherwise falls back to the file that is growing, or to
+    /// the newest cached file, provided that its log index is at least `wanted.index`. `begin` creates the export job. It
+    /// runs once per generated file, however many requests wait for that file.
     pub async fn get(
         &self,
         requested: Order,
         wanted: ExportFreshness,
-        begin: impl Fn(ExportDiskUsage) -> Result<ExportJob, Failure>,
+        begin: impl Fn(ExportSlot) -> Result<ExportJob, Failure>,
     ) -> Outcome {
         let until = Instant::now() + WAIT_MAX;
         loop {
-            let (next, older) = match self.find(requested, wanted, &begin)? {
+            let (next, older, may_grow) = match self.find(requested, wanted, &begin)? {
                 ExportLookup::Done(file) => return Ok(file),
-                ExportLookup::Pending { next, older } => (next, older),
+                ExportLookup::Pending { next, older, may_grow } => (next, older, may_grow),
             };
-            match outcome_of(next, until).await {
-                Ok(file) if wanted.met_by(&file) => return Ok(file),
+            match stage_for(ExportFreshness { may_grow, ..wanted }, next, until).await {
+                Stage::Growing(file) => return Ok(file),
+                Stage::Ended(Ok(finished)) if wanted.met_by(&finished.file) => return Ok(finished.file),
                 // This file is older than `wanted`. Loop to generate a newer one.
-                Ok(_) => {}
-                Err(failure) => return older.ok_or(failure),
+                Stage::Ended(Ok(_)) => {}
+                Stage::Ended(Err(failure)) => return older.ok_or(failure),
+                Stage::Waiting => return older.ok_or(Failure::NotYet),
             }
         }
     }
@@ -229,7 +253,7 @@ impl Exports {
         &self,
         order: Order,
         wanted: ExportFreshness,
-        begin: &impl Fn(ExportDiskUsage) -> Result<ExportJob, Failure>,
+        begin: &impl Fn(ExportSlot) -> Result<ExportJob, Failure>,
     ) -> Result<ExportLookup, Failure> {
         let now = Instant::now();
         let mut cache = self.cache.lock();
@@ -240,27 +264,28 @@ impl Exports {
             if full {
                 return Err(Failure::Overloaded);
             }
-            Ok(self.spawn(begin(ExportDiskUsage::new(&self.bytes))?))
+            let (begun, file) = oneshot::channel();
+            Ok(self.spawn(begin(ExportSlot { disk_usage: Arc::clone(&self.bytes), begun })?, file))
         });
         cache.entries.push(entry);
         lookup
     }
 
     /// Spawns an export job, which runs even if no request waits for it.
-    fn spawn(&self, job: ExportJob) -> JobReceiver {
-        let (sender, next) = watch::channel(None);
+    fn spawn(&self, job: ExportJob, file: oneshot::Receiver<Arc<ExportFile>>) -> JobReceiver {
+        let (stage, next) = watch::channel(Stage::Waiting);
         let (own, began) = (self.clone(), Instant::now());
         tokio::spawn(async move {
-            let outcome = own.generate_queued(job).await;
+            let outcome = own.generate_queued(offering(job, file, &stage)).await;
             let since = Instant::now();
             let late = since.duration_since(began) >= WAIT_MAX;
-            sender.send_replace(Some(outcome.map(|file| CachedExport { file, since, late })));
+            stage.send_replace(Stage::Ended(outcome.map(|file| CachedExport { file, since, late })));
         });
         next
     }
 
     /// Waits in the queue, then generates the file. A waiting job holds no state view open.
-    async fn generate_queued(&self, job: ExportJob) -> Outcome {
+    async fn generate_queued(&self, job: impl Future<Output = Outcome>) -> Outcome {
         let turn = tokio::time::timeout(QUEUE_MAX, self.generator.acquire()).await;
         let Ok(Ok(_turn)) = turn else { return Err(Failure::Overloaded) };
         self.cache.lock().evict(Instant::now());
@@ -272,12 +297,35 @@ impl Exports {
     }
 }
 
-async fn outcome_of(mut next: JobReceiver, until: Instant) -> Outcome {
-    let ready = tokio::time::timeout_at(until, next.wait_for(Option::is_some)).await;
-    match ready {
-        Ok(Ok(outcome)) => outcome.clone().unwrap_or(Err(Failure::Failed)).map(|finished| finished.file),
-        Ok(Err(_)) => Err(Failure::Failed),
-        Err(_) => Err(Failure::NotYet),
+/// Runs a job, and offers its file to the waiting requests after [`WHOLE_WITHIN`].
+async fn offering(
+    mut job: ExportJob,
+    file: oneshot::Receiver<Arc<ExportFile>>,
+    stage: &watch::Sender<Stage>,
+) -> Outcome {
+    let growing = async {
+        tokio::time::sleep(WHOLE_WITHIN).await;
+        file.await
+    };
+    tokio::select! {
+        biased;
+        outcome = &mut job => return outcome,
+        Ok(file) = growing => stage.send_replace(Stage::Growing(file)),
+    };
+    job.await
+}
+
+/// Waits until a job has ended, or has a growing file that the request accepts. [`Stage::Waiting`] if time runs out.
+async fn stage_for(wanted: ExportFreshness, mut next: JobReceiver, until: Instant) -> Stage {
+    let is_useful = |stage: &Stage| match stage {
+        Stage::Waiting => false,
+        Stage::Growing(file) => wanted.may_grow && file.moment.index >= wanted.index,
+        Stage::Ended(_) => true,
+    };
+    match tokio::time::timeout_at(until, next.wait_for(is_useful)).await {
+        Ok(Ok(stage)) => stage.clone(),
+        Ok(Err(_)) => Stage::Ended(Err(Failure::Failed)),
+        Err(_) => Stage::Waiting,
     }
 }
 

@@ -1,8 +1,10 @@
 //! Writes a region's stations as a file, in chunks.
 //!
-//! The chunks concatenate to the file, and only one is in memory at a time.
+//! The chunks concatenate to the file, and only one is in memory at a time. A second thread reads the stations of the next.
 
-use std::io::Write as _;
+use std::io::{self, Write as _};
+use std::sync::Arc;
+use std::thread;
 
 use api_contract::dto::form::Form;
 use api_http::packing;
@@ -12,20 +14,17 @@ use api_reads::standing::Standing;
 use csv::{Terminator, WriterBuilder};
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use serde_json::{Map, json};
+use serde_json::json;
 use tally::contest::Contest;
 use tally::region::Level;
-use tally::station::{CountKind, Station, Tally};
+use tally::station::CountKind;
 
 use super::columns::{self, Columns, Table};
 use super::sheet;
-use super::stations::{Village, Villages};
+use super::stations::{Area, Areas, Line};
 use crate::export::csv_file;
 use crate::export::sheet::{ExportError, Value, failed};
 use crate::export::workbook::{Style, Workbook};
-
-/// Target chunk size before compression. A chunk may exceed it by the rows of one village.
-const CHUNK_BYTES: usize = 512 * 1024;
 
 /// The format of a file that has one entry per station.
 #[derive(Clone, Copy, Debug)]
@@ -38,15 +37,22 @@ pub(super) enum Kind {
 }
 
 pub(super) struct StationsWriter {
-    villages: Villages,
+    areas: Areas,
+    /// The areas of the next chunk; `None` before the first.
+    ahead: Option<Vec<Area>>,
+    rows: Rows,
+    packed: Option<GzEncoder<Vec<u8>>>,
+}
+
+/// Turns stations into the file's bytes.
+struct Rows {
+    contest: Arc<Contest>,
     body: Body,
-    begun: bool,
     /// Whether each row is marked as rehearsal data. Once the rehearsal has ended, an import refuses such rows.
     rehearsal: bool,
     /// The heading and the text of each column that holds notices. Each row repeats them, because a CSV file has no
     /// title.
     notices: Vec<(Value, Value)>,
-    packed: Option<GzEncoder<Vec<u8>>>,
 }
 
 enum Body {
@@ -66,9 +72,9 @@ impl From<ReadError> for ExportError {
 }
 
 impl StationsWriter {
-    /// Starts a file that lists the stations of `villages`. The file is gzipped if `packed` is true.
+    /// Starts a file that lists the stations of `areas`. The file is gzipped if `packed` is true.
     pub(super) fn new(
-        villages: Villages,
+        areas: Areas,
         standing: &Standing,
         kind: Kind,
         packed: bool,
@@ -85,7 +91,7 @@ impl StationsWriter {
                 Body::Json { head: serde_json::to_string(&head).map_err(failed)?, first: true }
             }
             Kind::Xlsx(Columns::People) => {
-                let mut workbook = Workbook::begin(3, &columns::widths(villages.contest()))?;
+                let mut workbook = Workbook::begin(3, &columns::widths(areas.contest()))?;
                 workbook.row(&[Value::Text(sheet::title(standing))], Style::Bold)?;
                 workbook.row(&[Value::Text(sheet::source_line(standing))], Style::Plain)?;
                 Body::Xlsx(Table::new(Columns::People, standing), Box::new(workbook))
@@ -96,35 +102,51 @@ impl StationsWriter {
         };
         let packed = packed.then(|| GzEncoder::new(Vec::new(), Compression::new(packing::QUICK_EFFORT)));
         let rehearsal = standing.notices().has(NoticeKind::Rehearsal);
-        Ok(Self { villages, body, begun: false, rehearsal, notices: notice_columns(standing, kind), packed })
+        let rows = Rows {
+            contest: Arc::clone(areas.contest()),
+            body,
+            rehearsal,
+            notices: notice_columns(standing, kind),
+        };
+        Ok(Self { areas, ahead: None, rows, packed })
     }
 
     /// The next chunk, and whether it is the last.
     pub(super) fn chunk(&mut self) -> Result<(Vec<u8>, bool), ExportError> {
+        let Self { areas, ahead, rows, packed } = self;
         let mut plain = Vec::new();
-        if !std::mem::replace(&mut self.begun, true) {
-            self.begin(&mut plain)?;
-        }
-        let mut ended = false;
-        while plain.len() < CHUNK_BYTES && !ended {
-            match self.villages.next()? {
-                Some(village) => self.village(&village, &mut plain)?,
-                None => ended = true,
+        let batch = if let Some(batch) = ahead.take() {
+            batch
+        } else {
+            rows.begin(&mut plain)?;
+            areas.batch()?
+        };
+        let ended = areas.has_ended();
+        thread::scope(|scope| {
+            // The thread inherits this one's low priority.
+            let reader = (!ended).then(|| thread::Builder::new().spawn_scoped(scope, || areas.batch()));
+            batch.into_iter().try_for_each(|area| rows.area(&area, &mut plain))?;
+            if ended {
+                rows.end(&mut plain)?;
             }
-        }
-        if ended {
-            self.end(&mut plain)?;
-        }
-        let Some(packed) = &mut self.packed else { return Ok((plain, ended)) };
-        packed.write_all(&plain).map_err(failed)?;
-        if ended {
-            packed.try_finish().map_err(failed)?;
-        }
-        Ok((std::mem::take(packed.get_mut()), ended))
+            if let Some(packed) = packed {
+                packed.write_all(&plain).map_err(failed)?;
+                if ended {
+                    packed.try_finish().map_err(failed)?;
+                }
+                plain = std::mem::take(packed.get_mut());
+            }
+            if let Some(reader) = reader {
+                *ahead = Some(reader.map_err(failed)?.join().map_err(|_| failed("reading panicked"))??);
+            }
+            Ok((plain, ended))
+        })
     }
+}
 
+impl Rows {
     fn begin(&mut self, out: &mut Vec<u8>) -> Result<(), ExportError> {
-        let contest = self.villages.contest();
+        let contest = &*self.contest;
         let notices = self.notices.iter().map(|(heading, _)| heading.clone());
         let headings = |table: &Table| table.headings(contest).into_iter().chain(notices).collect::<Vec<_>>();
         match &mut self.body {
@@ -144,33 +166,25 @@ impl StationsWriter {
         }
     }
 
-    fn village(&mut self, village: &Village, out: &mut Vec<u8>) -> Result<(), ExportError> {
-        let contest = self.villages.contest();
+    fn area(&mut self, area: &Area, out: &mut Vec<u8>) -> Result<(), ExportError> {
+        let contest = &*self.contest;
         let rehearsal = self.rehearsal.then_some(CountKind::Rehearsal);
-        let kind = |station: &Station| rehearsal.or_else(|| village.kinds.get(&station.code).copied());
-        let row = |table: &mut Table, station: &Station, tally: Option<&Tally>| {
-            with_notices(table.row(contest, &village.names, station, tally, kind(station)), &self.notices)
-        };
-        let rows = village.stations.iter().map(|(station, tally)| (station, tally.as_ref()));
+        let lines = area.lines().map(|line| Line { kind: rehearsal.or(line.kind), ..line });
+        let row = |table: &mut Table, line: Line<'_>| with_notices(table.row(contest, line), &self.notices);
         match &mut self.body {
-            Body::Csv(table) => {
-                write_csv(table.columns, rows.map(|(station, tally)| row(table, station, tally)), out)
-            }
+            Body::Csv(table) => write_csv(table.columns, lines.map(|line| row(table, line)), out),
             Body::Json { first, .. } => {
-                for (station, tally) in rows {
+                for line in lines {
                     if !std::mem::take(first) {
                         out.push(b',');
                     }
-                    out.push(b'\n');
-                    let mut entry = entry(contest, &village.names, station, tally).map_err(failed)?;
-                    entry.extend(kind(station).map(|kind| ("count_kind".to_owned(), kind.name().into())));
-                    serde_json::to_writer(&mut *out, &entry).map_err(failed)?;
+                    write_entry(contest, line, out).map_err(failed)?;
                 }
                 Ok(())
             }
             Body::Xlsx(table, workbook) => {
-                for (station, tally) in rows {
-                    workbook.row(&row(table, station, tally), Style::Plain)?;
+                for line in lines {
+                    workbook.row(&row(table, line), Style::Plain)?;
                 }
                 out.extend(workbook.take());
                 Ok(())
@@ -225,26 +239,26 @@ fn write_csv(
         .terminator(Terminator::CRLF)
         .from_writer(out);
     for row in rows {
-        records.write_record(row.iter().map(csv_file::cell)).map_err(failed)?;
+        csv_file::write_row(&mut records, &row).map_err(failed)?;
     }
     records.flush().map_err(failed)
 }
 
-fn entry(
-    contest: &Contest,
-    names: &[String],
-    station: &Station,
-    tally: Option<&Tally>,
-) -> Result<Map<String, serde_json::Value>, serde_json::Error> {
-    let mut entry = Map::new();
-    entry.insert("station".to_owned(), station.code.to_string().into());
-    let levels = Level::ALL.into_iter().map(|level| level.name().to_owned());
-    entry.extend(levels.zip(names.iter().map(|name| serde_json::Value::from(name.as_str()))));
-    entry.insert("state".to_owned(), tally.map_or("absent", |tally| tally.state.name()).into());
-    entry.insert("revision".to_owned(), tally.map_or(0, |tally| tally.revision).into());
-    let form = tally.map(|tally| Form::of(&tally.form, contest));
-    entry.insert("form".to_owned(), serde_json::to_value(form)?);
-    Ok(entry)
+/// Appends a station's JSON object, on a line of its own.
+fn write_entry(contest: &Contest, line: Line<'_>, out: &mut Vec<u8>) -> io::Result<()> {
+    let Line { names, station, tally, kind } = line;
+    write!(out, "\n{{\"station\":\"{}\"", station.code)?;
+    for (level, name) in Level::ALL.into_iter().zip(names) {
+        write!(out, ",\"{}\":", level.name())?;
+        serde_json::to_writer(&mut *out, name)?;
+    }
+    let (state, revision) = tally.map_or(("absent", 0), |tally| (tally.state.name(), tally.revision));
+    write!(out, ",\"state\":\"{state}\",\"revision\":{revision},\"form\":")?;
+    serde_json::to_writer(&mut *out, &tally.map(|tally| Form::of(&tally.form, contest)))?;
+    if let Some(kind) = kind {
+        write!(out, ",\"count_kind\":\"{}\"", kind.name())?;
+    }
+    out.write_all(b"}")
 }
 
 pub(super) fn packed(bytes: &[u8]) -> Result<Vec<u8>, ExportError> {

@@ -24,6 +24,9 @@ const COUNT_WIDTH: u16 = 14;
 /// The largest count written as a number. Larger counts are written as text, because spreadsheets keep only 15 digits.
 const COUNT_MAX: u64 = 999_999_999_999_999;
 
+/// Rows are compressed once they have this many bytes.
+const XML_BYTES: usize = 64 * 1024;
+
 const SHEET: &str = "xl/worksheets/sheet1.xml";
 const PARTS: [(&str, &[u8]); 5] = [
     ("[Content_Types].xml", include_bytes!("content-types.xml")),
@@ -122,30 +125,41 @@ impl Workbook {
         while self.letters.len() < cells.len() {
             self.letters.push(letters(self.letters.len()));
         }
-        self.cells(cells, style).map_err(failed)?;
-        self.flush_xml()
+        self.cells(cells, style);
+        if self.xml.len() < XML_BYTES { Ok(()) } else { self.flush_xml() }
     }
 
-    fn cells(&mut self, cells: &[Value], style: Style) -> fmt::Result {
-        let Self { letters, line, xml, .. } = self;
+    fn cells(&mut self, cells: &[Value], style: Style) {
+        let Self { letters, xml, .. } = self;
+        let (line, mut digits) = (&self.line.to_string(), itoa::Buffer::new());
         let (texts, counts) = match style {
             Style::Plain => ("", ""),
             Style::Bold => (" s=\"1\"", " s=\"1\""),
             Style::Grouped => ("", " s=\"2\""),
         };
-        write!(xml, "<row r=\"{line}\">")?;
+        xml.extend(["<row r=\"", line, "\">"]);
         for (value, column) in cells.iter().zip(letters) {
             match value {
-                Value::Text(text) => put_text(xml, column, *line, texts, text)?,
+                Value::Text(text) => put_text(xml, column, line, texts, text),
                 Value::Count(count) if *count > COUNT_MAX => {
-                    put_text(xml, column, *line, texts, &count.to_string())?;
+                    put_text(xml, column, line, texts, digits.format(*count));
                 }
-                Value::Count(count) => write!(xml, "<c r=\"{column}{line}\"{counts}><v>{count}</v></c>")?,
+                Value::Count(count) => {
+                    xml.extend([
+                        "<c r=\"",
+                        column,
+                        line,
+                        "\"",
+                        counts,
+                        "><v>",
+                        digits.format(*count),
+                        "</v></c>",
+                    ]);
+                }
                 Value::Unknown => {}
             }
         }
         xml.push_str("</row>");
-        Ok(())
     }
 
     fn flush_xml(&mut self) -> Result<(), ExportError> {
@@ -156,7 +170,8 @@ impl Workbook {
 
     /// Finishes the workbook and returns the remaining output.
     pub(super) fn end(mut self) -> Result<Vec<u8>, ExportError> {
-        self.archive.write_all(b"</sheetData></worksheet>").map_err(failed)?;
+        self.xml.push_str("</sheetData></worksheet>");
+        self.flush_xml()?;
         self.archive.finish().map_err(failed)?;
         Ok(self.ready.take())
     }
@@ -175,9 +190,9 @@ fn letters(position: usize) -> String {
 }
 
 /// Writes a text cell. Characters that XML cannot represent become a replacement character.
-fn put_text(xml: &mut String, column: &str, line: u32, style: &str, text: &str) -> fmt::Result {
+fn put_text(xml: &mut String, column: &str, line: &str, style: &str, text: &str) {
     let spaces = if text.trim() == text { "" } else { " xml:space=\"preserve\"" };
-    write!(xml, "<c r=\"{column}{line}\"{style} t=\"inlineStr\"><is><t{spaces}>")?;
+    xml.extend(["<c r=\"", column, line, "\"", style, " t=\"inlineStr\"><is><t", spaces, ">"]);
     for (at, letter) in text.char_indices() {
         match letter {
             // Escape the underscore, or a spreadsheet would read `_x0041_` as `A` (ECMA-376, 22.9.2.19).
@@ -194,7 +209,6 @@ fn put_text(xml: &mut String, column: &str, line: u32, style: &str, text: &str) 
         }
     }
     xml.push_str("</t></is></c>");
-    Ok(())
 }
 
 /// Writes a report as a workbook, with its title and source above the headings.

@@ -75,6 +75,6 @@ fn large_workbook_streams_with_a_bounded_buffer() {
 #[test]
 fn text_resembling_an_ooxml_escape_is_escaped() {
     let mut xml = String::new();
-    put_text(&mut xml, "A", 1, "", "a_b_x0041_").unwrap();
+    put_text(&mut xml, "A", "1", "", "a_b_x0041_");
     assert!(xml.contains("<t>a_b_x005F_x0041_</t>"), "{xml}");
 }

@@ -1,13 +1,13 @@
 //! Tests of the export cache, with fake files and a paused clock.
 
 use api_reads::fixture::ppwp;
-use api_reads::ports::{AttachmentError, ConfirmationTime, Content, ScratchFile};
+use api_reads::ports::{AttachmentError, Content, ScratchFile};
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use tally::region::RegionCode;
 
 use super::*;
-use crate::export::region::Format;
+use crate::export::region::{Format, Moment};
 
 /// A fake node with a configurable generation time and file size.
 struct Node {
@@ -17,6 +17,7 @@ struct Node {
     index: Arc<AtomicU64>,
     /// How many of the node's log entries are forms.
     forms: Arc<AtomicU64>,
+    may_grow: bool,
 }
 
 struct EmptyFile;
@@ -36,7 +37,8 @@ impl ScratchFile for EmptyFile {
 impl Node {
     fn new(takes_s: u64, bytes: u64) -> Self {
         let takes = Duration::from_secs(takes_s);
-        Self { exports: Exports::default(), takes, bytes, index: Arc::default(), forms: Arc::default() }
+        let (exports, index, forms) = Default::default();
+        Self { exports, takes, bytes, index, forms, may_grow: false }
     }
 
     fn entry(&self) {
@@ -51,17 +53,17 @@ impl Node {
     /// Requests an export file that is current up to log index `index` or later.
     async fn file(&self, index: u64) -> Outcome {
         let order = Order { contest: ppwp(), region: RegionCode::NATION, format: Format::Csv, packed: false };
-        let wanted = ExportFreshness { epoch: 1, version: self.forms.load(Ordering::Relaxed), index };
-        let begin = |mut disk_usage: ExportDiskUsage| -> Result<ExportJob, Failure> {
+        let version = self.forms.load(Ordering::Relaxed);
+        let wanted = ExportFreshness { epoch: 1, version, index, may_grow: self.may_grow };
+        let begin = |slot: ExportSlot| -> Result<ExportJob, Failure> {
             let (takes, bytes) = (self.takes, self.bytes);
             let (forms, index) = (Arc::clone(&self.forms), Arc::clone(&self.index));
             let making = async move {
                 let (version, index) = (forms.load(Ordering::Relaxed), index.load(Ordering::Relaxed));
+                let writer = slot.begin(Box::new(EmptyFile), Moment { version, index, ..Moment::default() });
+                writer.grow(bytes);
                 tokio::time::sleep(takes).await;
-                disk_usage.add(bytes);
-                let (content, confirmed) = (Box::new(EmptyFile), ConfirmationTime::default());
-                let file = ExportFile { content, disk_usage, tag: String::new(), version, index, confirmed };
-                Ok(Arc::new(file))
+                Ok(writer.finish())
             };
             Ok(making.boxed())
         };
@@ -70,7 +72,7 @@ impl Node {
 
     /// Like `file`, but returns only the log index of the file.
     async fn file_index(&self, index: u64) -> Result<u64, Failure> {
-        self.file(index).await.map(|file| file.index)
+        self.file(index).await.map(|file| file.moment.index)
     }
 }
 
@@ -152,4 +154,52 @@ async fn previous_export_is_served_while_the_generator_is_busy() {
     assert_eq!(node.file_index(1).await, Err(Failure::NotYet));
     drop(turn);
     assert_eq!(node.file_index(1).await, Ok(1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn slow_export_is_sent_while_it_grows_and_ends_only_when_whole() {
+    let (node, asked) = (Node { may_grow: true, ..Node::new(20, 1) }, Instant::now());
+    let file = node.file(0).await.unwrap();
+    assert_eq!((file.tag(), asked.elapsed()), (None, WHOLE_WITHIN));
+    node.form();
+    assert_eq!((node.file_index(0).await, asked.elapsed()), (Ok(0), WHOLE_WITHIN), "the same file");
+    file.read(0, 1).await.unwrap();
+    assert_eq!(asked.elapsed(), WHOLE_WITHIN);
+    let (end, newer) = tokio::join!(async { (file.read(1, 1).await, asked.elapsed()) }, node.file_index(1));
+    assert_eq!((end.0.unwrap().len(), end.1), (0, node.takes));
+    assert!(file.tag().is_some());
+    assert_eq!(newer, Ok(1), "never older than the requested index");
+}
+
+#[tokio::test(start_paused = true)]
+async fn download_of_an_abandoned_export_fails() {
+    let node = Node { may_grow: true, ..Node::new(2 * GENERATION_MAX.as_secs(), 1) };
+    let file = node.file(0).await.unwrap();
+    assert!(file.read(1, 1).await.is_err());
+    drop(file);
+    node.exports.cache.lock().settle(Instant::now());
+    assert_eq!(node.exports.bytes.load(Ordering::Relaxed), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn retry_of_a_broken_download_gets_the_older_file() {
+    let mut node = Node { may_grow: true, ..Node::new(1, 1) };
+    node.file(0).await.unwrap();
+    node.form();
+    node.takes = 2 * GENERATION_MAX;
+    assert!(node.file(0).await.unwrap().read(1, 1).await.is_err());
+    sleep_s(1).await;
+    let older = node.file(0).await.unwrap();
+    assert!(older.moment.index == 0 && older.tag().is_some());
+}
+
+#[tokio::test(start_paused = true)]
+async fn quick_export_is_whole_even_after_a_long_queue() {
+    let node = Node { may_grow: true, ..Node::new(1, 1) };
+    let turn = node.exports.generator.acquire().await.unwrap();
+    let busy = async {
+        sleep_s(10).await;
+        drop(turn);
+    };
+    assert!(tokio::join!(node.file(0), busy).0.unwrap().tag().is_some());
 }
