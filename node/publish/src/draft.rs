@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, OpenOptions};
-use std::io::Write as _;
+use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -35,6 +35,11 @@ impl Base {
         let manifest = fs::read(folder.join(MANIFEST_FILE)).ok();
         let manifest = manifest.and_then(|bytes| Manifest::decode(&bytes));
         Ok(manifest.map(|manifest| Self { folder, manifest }))
+    }
+
+    /// Whether all files are complete on disk.
+    pub(super) fn is_complete(&self) -> bool {
+        self.manifest.entries.iter().all(|(path, entry)| is_complete(entry, &self.folder.join(path.file())))
     }
 }
 
@@ -95,12 +100,7 @@ impl<'d> Draft<'d> {
 
     /// Whether a file and its compressed variants are complete on disk.
     fn is_complete(&self, path: &SitePath) -> bool {
-        let Some((entry, place)) = self.known(path).zip(self.place(path)) else { return false };
-        let has = |place: &Path, size: u64| fs::metadata(place).is_ok_and(|found| found.len() == size);
-        let packed = |packing: Packing| {
-            entry.variant(packing).is_none_or(|variant| has(&packed_path(&place, packing), variant.size))
-        };
-        has(&place, entry.size) && Packing::ALL.into_iter().all(packed)
+        self.known(path).zip(self.place(path)).is_some_and(|(entry, place)| is_complete(entry, &place))
     }
 
     /// The `ETag` of a file that is complete on disk.
@@ -212,14 +212,15 @@ impl<'d> Draft<'d> {
     fn write(&mut self, path: &SitePath, content: &Content) -> Result<(), Failure> {
         let place = self.directory.partial().join(path.file());
         create(&place, &content.plain)?;
+        let is_rewritten = !self.fresh.insert(path.clone());
         for packing in Packing::ALL {
             let place = packed_path(&place, packing);
             match content.packed(packing) {
                 Some(bytes) => create(&place, bytes)?,
-                None => remove_file(&place)?,
+                None if is_rewritten => remove_file(&place)?,
+                None => {}
             }
         }
-        self.fresh.insert(path.clone());
         Ok(())
     }
 
@@ -257,19 +258,30 @@ fn entry(plain: FileDigest, [gzip, brotli]: [Option<FileDigest>; 2], metadata: &
     Entry { size, sha256, etag, index, late, results: None, gzip, brotli }
 }
 
+fn is_complete(entry: &Entry, place: &Path) -> bool {
+    let has = |place: &Path, size: u64| fs::metadata(place).is_ok_and(|found| found.len() == size);
+    let packed = |packing: Packing| {
+        entry.variant(packing).is_none_or(|variant| has(&packed_path(place, packing), variant.size))
+    };
+    has(place, entry.size) && Packing::ALL.into_iter().all(packed)
+}
+
 fn packed_path(place: &Path, packing: Packing) -> PathBuf {
     place.with_added_extension(packing.extension())
 }
 
 /// Always creates a new file, because an existing one may be a hard link into an earlier version.
 fn create(place: &Path, bytes: &[u8]) -> Result<(), Failure> {
-    remove_file(place)?;
-    let written = place
-        .parent()
-        .map_or(Ok(()), fs::create_dir_all)
-        .and_then(|()| OpenOptions::new().write(true).create_new(true).open(place))
-        .and_then(|mut file| file.write_all(bytes));
-    written.map_err(|error| disk_failure(place, &error))
+    let open = || OpenOptions::new().write(true).create_new(true).open(place);
+    let file = open().or_else(|error| {
+        if error.kind() == ErrorKind::AlreadyExists {
+            fs::remove_file(place)?;
+        } else {
+            place.parent().map_or(Ok(()), fs::create_dir_all)?;
+        }
+        open()
+    });
+    file.and_then(|mut file| file.write_all(bytes)).map_err(|error| disk_failure(place, &error))
 }
 
 /// Links files and their compressed variants from one folder into another.

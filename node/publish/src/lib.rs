@@ -23,6 +23,7 @@
 pub mod address;
 mod ancestry;
 mod backlog;
+mod basis;
 mod budget;
 mod contests;
 pub mod depth;

@@ -19,6 +19,7 @@ use super::SiteFiles;
 use super::address::SitePath;
 use super::ancestry::Ancestry;
 use super::backlog::Backlog;
+use super::basis::{self, Basis};
 use super::contests::{CONTESTS, ContestList};
 use super::depth::Depth;
 use super::directory::Directory;
@@ -151,6 +152,8 @@ impl Publication {
         let now = Instant::now();
         let begin = self.begin().await?;
         let scope = self.adapt_plan(&begin).await?;
+        let basis = Basis::of(&self.plan, &begin.releases, begin.status.master_data_index);
+        self.recall_earlier_run(&begin, basis.as_ref()).await?;
         let is_full_check = self.checks_everything(&begin);
         let mut unsettled = if is_full_check {
             InconsistentRegions::new()
@@ -207,6 +210,9 @@ impl Publication {
         self.memory = Memory { full_check_at, releases, master_data_index, unsettled };
         let removed = self.directory.prune(self.plan.keep)?;
         let (missing, why) = self.backlog.missing();
+        if let Some(basis) = basis.filter(|_| is_full_check && missing == 0) {
+            basis.record(&self.directory, report.version);
+        }
         Ok(Report { missing, why_missing: why.to_owned(), removed, ..report })
     }
 
@@ -277,7 +283,26 @@ impl Publication {
         Ok(scope)
     }
 
-    /// Whether this round must request every page. True in the first round, and periodically after that. Also true
+    /// In the first round, takes over an earlier run's full check if nothing has changed since.
+    async fn recall_earlier_run(
+        &mut self,
+        begin: &RoundInputs,
+        basis: Option<&Basis>,
+    ) -> Result<(), Failure> {
+        let basis = basis.filter(|_| self.memory.full_check_at.is_none());
+        let full_check_at = basis.and_then(|basis| basis.checked_at(&self.directory));
+        // A page of an earlier index may not show the latest form yet.
+        let floor = begin.floor.max(begin.status.index);
+        if let Some(base) = self.base.as_ref().filter(|_| full_check_at.is_some())
+            && basis::is_unchanged(base, &self.source, (&begin.contests.held, &FIXED), floor).await?
+        {
+            let (releases, master_data_index) = (begin.releases.clone(), begin.status.master_data_index);
+            self.memory = Memory { full_check_at, releases, master_data_index, ..Memory::default() };
+        }
+        Ok(())
+    }
+
+    /// Whether this round must request every page. True without an earlier full check, and periodically. Also true
     /// after names, templates or the staleness notice change, because they alter pages without raising any region's
     /// change count. A new epoch has dropped the list of contests, which has the same effect.
     fn checks_everything(&self, begin: &RoundInputs) -> bool {

@@ -7,13 +7,6 @@ use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 
-/// Gzip level: the highest, because a page is compressed once and served many times.
-const GZIP_LEVEL: u32 = 9;
-/// Brotli quality. Higher levels take ten times as long to save a few percent.
-const BROTLI_QUALITY: u32 = 9;
-/// Base-2 logarithm of Brotli's window size: 1 MiB.
-const BROTLI_WINDOW: u32 = 20;
-
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Packing {
     /// RFC 1952.
@@ -46,8 +39,8 @@ pub struct Content {
 impl Content {
     pub fn pack(plain: Bytes) -> Self {
         let smaller = |packed: &Vec<u8>| packed.len() < plain.len();
-        let gzip = packing::gzip(&plain, GZIP_LEVEL).filter(smaller);
-        let brotli = packing::brotli(&plain, BROTLI_QUALITY, BROTLI_WINDOW).filter(smaller);
+        let gzip = packing::gzip(&plain, packing::PAGE_EFFORT).filter(smaller);
+        let brotli = packing::brotli(&plain, packing::PAGE_QUALITY).filter(smaller);
         Self { plain, gzip, brotli }
     }
 

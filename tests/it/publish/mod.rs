@@ -4,6 +4,7 @@
 //! Invariant: the tests check a published version in two ways: against its manifest, and by serving it with nginx and
 //! the shipped configuration.
 
+mod again;
 mod files;
 mod links;
 mod log;

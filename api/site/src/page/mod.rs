@@ -35,12 +35,7 @@ const BODY_HEADERS: [HeaderName; 4] = [
     header::CONTENT_SECURITY_POLICY,
     header::REFERRER_POLICY,
 ];
-const GZIP_EFFORT: u32 = 6;
-/// The Brotli quality for pages. Clients wait for rendering, and higher levels gain little.
-const BROTLI_QUALITY: u32 = 5;
 const BROTLI_QUALITY_MAX: u32 = 11;
-/// Base-2 logarithm of Brotli's window size. The window is larger than any page.
-const BROTLI_WINDOW: u32 = 18;
 
 /// The kind of a page, which determines its headers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -110,7 +105,7 @@ impl Page {
 
     /// Creates a page with gzip and Brotli variants. A variant that is not smaller is omitted.
     pub fn compressed(kind: Kind, body: Bytes) -> Self {
-        Self::of(kind, ReadyBody::shared(body), BROTLI_QUALITY)
+        Self::of(kind, ReadyBody::shared(body), packing::PAGE_QUALITY)
     }
 
     /// Creates a page with the best compression, for a file that each process compresses only once. The gzip variant is
@@ -130,14 +125,12 @@ impl Page {
 
     fn gzip(&self) -> Option<&Variant> {
         self.gzip
-            .get_or_init(|| self.packed(Encoding::Gzip, packing::gzip(self.body(), GZIP_EFFORT)))
+            .get_or_init(|| self.packed(Encoding::Gzip, packing::gzip(self.body(), packing::PAGE_EFFORT)))
             .as_ref()
     }
 
     fn brotli(&self) -> Option<&Variant> {
-        let pack = || {
-            self.packed(Encoding::Brotli, packing::brotli(self.body(), self.brotli_quality, BROTLI_WINDOW))
-        };
+        let pack = || self.packed(Encoding::Brotli, packing::brotli(self.body(), self.brotli_quality));
         self.brotli.get_or_init(pack).as_ref()
     }
 

@@ -70,8 +70,8 @@ pub struct Arguments {
     /// | Berjalan terus sampai dihentikan, sekian detik dari putaran ke putaran
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u32).range(1..=86_400))]
     interval: Option<u32>,
-    /// With --interval: seconds after which every page is fetched again, to pick up new names and releases
-    /// | Bersama --interval: detik sampai setiap halaman ditanyakan lagi, demi nama dan rilis baru
+    /// Seconds after which every page is fetched again, to pick up new names and releases
+    /// | Detik sampai setiap halaman ditanyakan lagi, demi nama dan rilis baru
     #[arg(long, value_name = "S", default_value_t = 3_600, value_parser = clap::value_parser!(u32).range(1..))]
     recheck: u32,
     /// Number of concurrent page requests
