@@ -73,9 +73,9 @@ struct State {
 pub(super) struct Offers {
     state: Mutex<State>,
     prepared: Notify,
-    turn: Semaphore,
+    turn: Arc<Semaphore>,
     /// Like `turn`, for the log. It does not wait for a full backup, so that a continuous one stays current.
-    log_turn: Semaphore,
+    log_turn: Arc<Semaphore>,
     /// The time at which the leader confirmed that the last offered backup is current, in milliseconds since 1970. It
     /// is 0 if this node has offered no confirmed backup since it started.
     pub(super) offered_ms: AtomicU64,
@@ -90,8 +90,8 @@ impl Default for Offers {
         Self {
             state: Mutex::default(),
             prepared: Notify::new(),
-            turn: Semaphore::new(1),
-            log_turn: Semaphore::new(1),
+            turn: Arc::new(Semaphore::new(1)),
+            log_turn: Arc::new(Semaphore::new(1)),
             offered_ms: AtomicU64::new(0),
             stored_ms: AtomicU64::new(0),
             stored_on: Mutex::default(),
@@ -274,18 +274,23 @@ impl Gateway {
     }
 }
 
-/// Waits for `turn`, reads on a thread that may block, and keeps the turn as long as the rate limit demands.
+/// Waits for `turn`, and reads on a thread that may block. The turn stays taken as long as the rate limit demands.
+/// Meanwhile the client receives and stores the bytes.
 async fn read_in_turn(
-    turn: &Semaphore,
+    turn: &Arc<Semaphore>,
     read: impl FnOnce() -> Result<Bytes, StoreError> + Send + 'static,
 ) -> Result<Bytes, OperationError> {
     let busy = || OperationError::Unavailable(texts::backups_busy());
-    let turn = tokio::time::timeout(TURN_MAX, turn.acquire()).await;
-    let _turn = turn.map_err(|_| busy())?.map_err(|_| busy())?;
+    let turn = tokio::time::timeout(TURN_MAX, Arc::clone(turn).acquire_owned()).await;
+    let turn = turn.map_err(|_| busy())?.map_err(|_| busy())?;
+    let began = Instant::now();
     let read = tokio::task::spawn_blocking(read).await;
     let bytes = read.map_err(failed)?.map_err(|error| operation_error(&error))?;
     let microseconds = units::to_u64(bytes.len()) * 1_000_000 / BYTES_PER_SECOND_MAX;
-    tokio::time::sleep(Duration::from_micros(microseconds)).await;
+    tokio::spawn(async move {
+        tokio::time::sleep_until(began + Duration::from_micros(microseconds)).await;
+        drop(turn);
+    });
     Ok(bytes)
 }
 
