@@ -15,6 +15,7 @@
 mod connection;
 mod country;
 mod crowd;
+mod demo;
 mod disk;
 mod election;
 mod etcd;
@@ -31,9 +32,11 @@ mod postgres;
 mod public_name;
 mod report;
 mod servers;
+mod site;
 mod sites;
 mod slow_phones;
 mod system;
+mod verbs;
 mod wire;
 mod writes;
 
@@ -61,7 +64,7 @@ struct Arguments {
     #[arg(long, default_value_os_t = std::env::temp_dir())]
     dir: PathBuf,
     /// Parts to run. The default is disk, writes and pages; the others are writes-journal, photos, many-photos,
-    /// intake, forms, logins, flood, https, country, election and sites
+    /// intake, forms, logins, flood, https, country, election, sites and verbs
     #[arg(long, value_delimiter = ',', default_value = "disk,writes,pages")]
     only: Vec<String>,
     /// For the sites part: round trips between the nodes; 0 runs without a proxy
@@ -88,7 +91,22 @@ struct Arguments {
     /// For the election part: number of stations, with five ballots each
     #[arg(long, default_value_t = 823_366, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=823_366))]
     stations: u64,
-    /// For the election benchmark: keep the demo in this directory, so that a later run need not load the forms again
+    /// For the verbs part: numbers of stations; the default is a city, a province and the nation
+    #[arg(long, value_delimiter = ',', default_value = "8200,82000,820161", value_name = "N", value_parser = clap::value_parser!(u32).range(100..=823_366))]
+    size: Vec<u32>,
+    /// For the verbs part: ballots of a station
+    #[arg(long, default_value = "1", value_parser = ["1", "5"])]
+    ballots: String,
+    /// For the verbs part: the tables have their rows in random order
+    #[arg(long)]
+    shuffled: bool,
+    /// For the verbs part: time only the rows with these words in their names, and what they need
+    #[arg(long, value_delimiter = ',', value_name = "WORDS")]
+    verb: Vec<String>,
+    /// For the verbs part: also time this program, such as an earlier release
+    #[arg(long, value_name = "PROGRAM")]
+    beside: Option<PathBuf>,
+    /// For a general election: keep the demo in this directory, so that a later run need not load the forms again
     #[arg(long, value_name = "DIR")]
     demo: Option<PathBuf>,
     /// For the child process of the flood part (`--only crowd`): addresses of the public listeners
@@ -170,6 +188,9 @@ async fn main() {
     }
     if wanted("election") {
         election::measure(&arguments, &mut report).await;
+    }
+    if wanted("verbs") {
+        Box::pin(verbs::measure(&arguments, &mut report)).await;
     }
     if wanted("flood") {
         let rakit = servers::Rakit::start(&arguments.dir).await;

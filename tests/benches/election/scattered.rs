@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 use tests::client::{Officer, send};
 use uuid::Uuid;
 
-use super::site::{READERS, SAMPLE_INTERVAL, Site};
-use super::text;
 use crate::Arguments;
+use crate::demo::{SAMPLE_INTERVAL, text};
 use crate::load::{Sample, drive_at_rate, number};
+use crate::site::{READERS, Site};
 
 const BALLOTS: usize = 5;
 const STATIONS_PER_CALL: usize = 1_000;
