@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use node_setup::durable::{self, Access};
 use node_setup::failure::Failure;
 use tally::region::RegionCode;
 use tokio::time::Instant;
@@ -43,7 +44,11 @@ impl Basis {
 
     /// Records a full check of `version`. If that fails, the next run merely checks everything again.
     pub(super) fn record(&self, directory: &Directory, version: u64) {
-        drop(fs::write(directory.root().join(CHECKED), self.line(version)));
+        drop(durable::write(
+            &directory.root().join(CHECKED),
+            self.line(version).as_bytes(),
+            Access::Everyone,
+        ));
     }
 
     /// When the current version had a full check on this basis.

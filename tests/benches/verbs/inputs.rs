@@ -90,15 +90,15 @@ pub(super) fn forms(stations: &[String], contest: &Value, is_sorted: bool) -> St
     let mut table: String = std::iter::once(LEADING_COLUMNS.to_owned()).chain(headings).collect();
     for station in stations {
         let registered = 200 + random.below(100);
-        let voted = registered - 10 - random.below(60);
+        let turnout = registered - 10 - random.below(60);
         let (invalid, mut votes) = (random.below(8), vec![0; options]);
-        for _ in invalid..voted {
+        for _ in invalid..turnout {
             votes[random.below(options).min(random.below(options))] += 1;
         }
-        let valid = voted - invalid + usize::from(random.below(MISCOUNTED) == 0);
-        let people = [registered, voted, 0, 0, voted].map(|all| [all / 2, all - all / 2, all]);
+        let valid = turnout - invalid + usize::from(random.below(MISCOUNTED) == 0);
+        let people = [registered, turnout, 0, 0, turnout].map(|all| [all / 2, all - all / 2, all]);
         table.extend(["\n", station]);
-        for count in people.into_iter().flatten().chain([valid, invalid, voted]).chain(votes) {
+        for count in people.into_iter().flatten().chain([valid, invalid, turnout]).chain(votes) {
             write!(table, ",{count}").expect("text");
         }
     }

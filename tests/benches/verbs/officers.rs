@@ -42,7 +42,10 @@ pub(super) async fn beside_bulk_work(run: &Run, stations: &[String], import: &st
                     run.download(run.get(&format!("/api/v1/exports/{CONTEST}/0.csv")), None).await.map(drop)
                 }
                 "a backup" => run.verb("backup busy-backups").await.map(drop),
-                _ => Ok(tokio::time::sleep(QUIET_TIME).await),
+                _ => {
+                    tokio::time::sleep(QUIET_TIME).await;
+                    Ok(())
+                }
             };
             has_ended.set(true);
             outcome

@@ -76,11 +76,9 @@ pub(super) async fn all(run: &Run, ballots: &[&str], timings: &mut Timings) {
 
 /// Stations that have a form, from all over the change feed.
 async fn stations(run: &Run) -> Vec<String> {
-    let answer = send(run.get("/api/v1/status")).await.expect("the status");
+    let index = run.site(0).json("/api/v1/status").await["index"].as_u64().expect("an index");
     let mut stations = Vec::new();
-    for after in
-        (0..answer.index()).step_by(usize::try_from(answer.index()).expect("an index").div_ceil(PLACES))
-    {
+    for after in (0..index).step_by(usize::try_from(index).expect("an index").div_ceil(PLACES)) {
         let page = run.site(0).json(&format!("/api/v1/changes?after={after}&limit=500")).await;
         let change =
             page["changes"].as_array().into_iter().flatten().find(|change| change["contest"] == CONTEST);

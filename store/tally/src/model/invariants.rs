@@ -222,7 +222,7 @@ impl<'a, S: Source> Check<'a, S> {
                 self.event(change, event);
             }
             (&RowKey::Change(index, item), Row::Change(change)) => {
-                self.change(FeedPosition { index, item }, *change)
+                self.change(FeedPosition { index, item }, *change);
             }
             (RowKey::Log, Row::Log(_)) => self.require(self.log.agrees(), Violation::Log),
             (RowKey::Account(id), Row::Account(account)) => self.account(*id, account),

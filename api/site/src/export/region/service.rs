@@ -264,8 +264,8 @@ impl Exports {
             if full {
                 return Err(Failure::Overloaded);
             }
-            let (begun, file) = oneshot::channel();
-            Ok(self.spawn(begin(ExportSlot { disk_usage: Arc::clone(&self.bytes), begun })?, file))
+            let (sender, file) = oneshot::channel();
+            Ok(self.spawn(begin(ExportSlot { disk_usage: Arc::clone(&self.bytes), begun: sender })?, file))
         });
         cache.entries.push(entry);
         lookup
