@@ -132,7 +132,7 @@ async fn rehearse(
         officers::beside_bulk_work(&run, stations, &import("forms.csv", "bulk"), timings).await;
     }
     run.quiet().await;
-    timings.time_if_wanted(MOVE, run.verb("regions move 1101 --to 1171 --reason pemekaran")).await;
+    timings.time_if_wanted(MOVE, run.verb("regions move 1101 --to 1171 --reason pemekaran --yes")).await;
     timings.time_if_wanted(REHEARSAL_END, run.verb("rehearsal end --reason selesai --yes")).await;
     timings.add(&format!("{PEAK} in the rehearsal"), "MiB", run.peak_mib());
 }
