@@ -15,7 +15,9 @@ async fn new_run_finds_a_late_form_and_repairs_a_lost_file() {
     shown(&cluster, 0..1, report(&cluster, 0, 90).await).await;
     cluster.signed_by_all(1).await;
     let dir = cluster.folder().join("site");
-    let run = async || publish(&dir, &cluster, &["--depth", "district"]).await.expect_code(0).json();
+    let run = async || {
+        publish(&dir, &cluster, &["--depth", "district", "--links", "all"]).await.expect_code(0).json()
+    };
     let is_current = async |path: &str| {
         let file = fs::read_to_string(dir.join(format!("current{path}/index.html"))).unwrap();
         assert_eq!(file, cluster.public(0, path).await.text, "{path}");
