@@ -67,9 +67,12 @@ pub(super) async fn download(
     let accepted = headers.get_all(ACCEPT_ENCODING).iter().any(|value| accepts_gzip(value.as_bytes()));
     let packed = format.packs() && accepted;
     let order = Order { contest: contest.id, region, format, packed };
-    // The other requests need the whole file's length or hash. HTTP/1.0 has no other way to mark the end.
-    let may_grow =
-        method == Method::GET && protocol >= Version::HTTP_11 && !headers.contains_key(IF_NONE_MATCH);
+    // The other requests need the whole file's length or hash. HTTP/1.0 has no other way to mark the end, and a
+    // proxy hides its client's protocol.
+    let is_direct =
+        !["x-forwarded-for", "forwarded", "via"].into_iter().any(|name| headers.contains_key(name));
+    let marks_end = is_direct && protocol >= Version::HTTP_11;
+    let may_grow = method == Method::GET && marks_end && !headers.contains_key(IF_NONE_MATCH);
     let export =
         get_or_build(&state, address, order, ExportFreshness { epoch, version, index, may_grow }).await?;
     let mut response = Response::new(Body::empty());
