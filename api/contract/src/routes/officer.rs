@@ -81,7 +81,7 @@ routes! {
             "Report or correct a form | Laporkan atau koreksi formulir",
             "A first report sends If-None-Match, a correction If-Match. A receipt means that a majority of nodes has \
              stored the form.";
-        SubmitBatch: Post "/api/v1/batches", TOKEN, [REPLAYS, OF_IMPORT], body::<BatchBody>(examples::BATCH)
+        SubmitBatch: Post "/api/v1/batches", TOKEN, [REPLAYS, MINIMAL, OF_IMPORT], body::<BatchBody>(examples::BATCH)
             => [json::<BatchResults>(200)],
             "Report many forms | Banyak formulir sekaligus",
             "Not a transaction. Each item has its own key and result; check them all.";

@@ -163,6 +163,7 @@ groups! {
         query("until", Values::Number, "1000", "The last log index."),
     ];
     REPLAYS: [header("Rakit-Check-Replays", Values::Text, "true", "Mark replays that are superseded.")];
+    MINIMAL: [header("Prefer", Values::Text, "return=minimal", "Leave out the proposals of refusals.")];
     OF_IMPORT: [header("Rakit-Import", IMPORT_ID, "5f0c2a9e41d7b368", "Import id, for a later undo.")];
     RESEND: [header("Rakit-Resend", Values::Text, "true", "Marks a resend after a restore.")];
     FORM_FILTER: [
