@@ -116,7 +116,7 @@ async fn restarted_node_continues_its_saved_trends() {
     });
     assert_eq!(after.await.json()["points"], before["points"]);
     let log = std::fs::read_to_string(&node.log).unwrap();
-    assert!(log.contains("read the saved trends") && !log.contains("reading the whole feed"), "{log}");
+    assert!(log.contains("read the saved trends") && !log.contains("reading all histories"), "{log}");
 }
 
 /// Checks that the log's routes refuse invalid requests. The log must hold the forms of the first six stations.

@@ -1,5 +1,4 @@
-//! Hashes all inputs of the series except the change feed. When this hash changes, the feed is read again from the
-//! beginning.
+//! Hashes all inputs of the series except the change feed. When this hash changes, the series are rebuilt.
 
 use api_reads::ports::{ReadError, StateView};
 use sha2::{Digest as _, Sha256};

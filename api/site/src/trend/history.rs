@@ -5,18 +5,17 @@
 use std::collections::BTreeMap;
 
 use api_reads::ports::{ChangeEntry, ReadError, StateView};
-use tally::contest::Contest;
 use tally::form::Form;
 use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
 use tally::row::Change;
-use tally::station::EventKind;
 use transparency::encoding::{put_varint, take, take_varint};
 
 use super::basis::BasisCache;
 use super::check::{self, Place};
 use super::series::{Point, Series};
-use super::subjects::{SERIES_MAX, has_series, party_election, subject};
+use super::step::{StepBuilder, begins_count};
+use super::subjects::SERIES_MAX;
 
 /// Maximum events read while the lock is held.
 const BATCH_EVENTS: usize = 2_000;
@@ -24,7 +23,7 @@ const FILE_HEADER: &[u8] = b"rakit/trends@v1\n";
 
 /// The station's form that was counted in the sums before this event, if any.
 fn counted_before(view: &dyn StateView, entry: &ChangeEntry) -> Result<Option<Form>, ReadError> {
-    if matches!(entry.event.kind, EventKind::Report | EventKind::Restoration | EventKind::Move) {
+    if begins_count(entry.event.kind) {
         return Ok(None);
     }
     // Use point lookups: a scan would read a block of every sorted run, while a lookup skips most runs.
@@ -69,22 +68,19 @@ impl History {
     ///
     /// If the saved series turn out to differ from the stored sums, discards them and returns the first wrong one.
     pub(super) fn advance(&mut self, view: &dyn StateView) -> Result<Option<Place>, ReadError> {
-        let is_ahead = self.is_unconfirmed && self.index > view.index();
-        // After a crash, this node's state may be older than the series loaded from disk. Keep the series until a
-        // leader has confirmed that the state is current.
-        if is_ahead && view.confirmed().age_ms() < 0 {
+        if !self.prepare(view)? {
             return Ok(None);
-        }
-        let basis = self.basis_cache.basis(view)?;
-        if is_ahead || basis != self.basis || self.has_moved_contest(view)? {
-            *self = Self { basis, ..Self::default() };
         }
         let page = view.changes(self.index, BATCH_EVENTS)?;
         let read = |entry: &ChangeEntry| Ok((view.contest(&entry.contest)?, counted_before(view, entry)?));
         let rows: Vec<_> = page.changes.iter().map(read).collect::<Result<_, ReadError>>()?;
         for (entry, (contest, before)) in page.changes.iter().zip(rows) {
-            if let Some(contest) = contest {
-                self.enter(view, &contest, before.as_ref(), entry);
+            let after = Some(&entry.form).filter(|_| entry.event.state.counted());
+            if let Some(builder) = contest.as_deref().and_then(|contest| StepBuilder::of(view, contest))
+                && let Some(step) =
+                    builder.step(entry.station.village(), entry.event.at, [before.as_ref(), after])
+            {
+                step.add_to(&mut self.series, builder.subject);
             }
         }
         self.index = self.index.max(page.next_after);
@@ -100,29 +96,20 @@ impl History {
         Ok(difference)
     }
 
-    fn enter(&mut self, view: &dyn StateView, contest: &Contest, before: Option<&Form>, entry: &ChangeEntry) {
-        let after = Some(&entry.form).filter(|_| entry.event.state.counted());
-        if before.map(|form| &form.votes) == after.map(|form| &form.votes) {
-            return;
+    /// Discards the series if they have another basis than `view`, or if they belong to a state that was lost. Returns
+    /// whether they are ready to be continued.
+    pub(super) fn prepare(&mut self, view: &dyn StateView) -> Result<bool, ReadError> {
+        let is_ahead = self.is_unconfirmed && self.index > view.index();
+        // After a crash, this node's state may be older than the series loaded from disk. Keep the series until a
+        // leader has confirmed that the state is current.
+        if is_ahead && view.confirmed().age_ms() < 0 {
+            return Ok(false);
         }
-        let part = party_election(view, &contest.id).and_then(|election| election.constituency(&contest.id));
-        let votes = |form: &Form| {
-            let votes = contest.counted_votes(form.votes.iter().copied().map(u64::from));
-            part.map(|part| part.by_party(votes.iter().copied())).unwrap_or(votes)
-        };
-        let (before, after) = (before.map(votes), after.map(votes));
-        let subject = subject(view, contest);
-        // An election may take the identifier of a retired contest, whose forms are not the election's.
-        if part.is_none() && view.catalog().election(&subject.id).is_some() {
-            return;
+        let basis = self.basis_cache.basis(view)?;
+        if is_ahead || basis != self.basis || self.has_moved_contest(view)? {
+            *self = Self { basis, basis_cache: std::mem::take(&mut self.basis_cache), ..Self::default() };
         }
-        for region in entry.station.village().ancestry().filter(|region| has_series(subject, *region)) {
-            let key = (subject.id, region);
-            if self.series.len() < SERIES_MAX || self.series.contains_key(&key) {
-                let series = self.series.entry(key).or_default();
-                series.change(entry.event.at, before.as_deref(), after.as_deref());
-            }
-        }
+        Ok(true)
     }
 
     /// Whether the region that a retired contest covers has changed since the contest's series were built. Active
@@ -133,6 +120,7 @@ impl History {
         // missing once there are `SERIES_MAX` series. In that case the filter skips the whole loop.
         for &(subject, top) in self.series.keys().filter(|_| self.series.len() < SERIES_MAX) {
             if last.replace(subject) != Some(subject)
+                && view.catalog().election(&subject).is_none()
                 && view
                     .contest(&subject)?
                     .is_some_and(|contest| contest.status.retired && contest.region() != top)

@@ -1,4 +1,4 @@
-//! Time series of the vote count, computed from the change feed.
+//! Time series of the vote count, computed from the events of the forms.
 //!
 //! Invariant: a series depends only on the feed up to the index that was read, so all nodes draw the same charts. The
 //! write path never reads the feed. The series are compared with the stored sums regularly, and rebuilt if they differ.
@@ -6,7 +6,9 @@
 mod basis;
 mod check;
 mod history;
+mod rebuild;
 mod series;
+mod step;
 mod subjects;
 #[cfg(test)]
 mod tests;
@@ -20,7 +22,7 @@ use api_contract::dto::text::time;
 use api_contract::dto::trend::{Trend, TrendPoint};
 use api_reads::exposition::Exposition;
 use api_reads::ports::{DerivedFiles, Queries, ReadError, StateView};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use tally::contest::Contest;
 use tally::ids::ContestId;
 use tally::region::RegionCode;
@@ -46,7 +48,7 @@ const SAVE_INTERVAL: Duration = Duration::from_secs(10);
 /// The pause between two comparisons with the stored sums. In a general election, one reads about 10,000 rows.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 /// The pause doubles after each failed check, up to this limit. A fault that a rebuild does not repair would otherwise
-/// keep the node reading the whole feed.
+/// keep the node reading all histories.
 const CHECK_INTERVAL_MAX: Duration = Duration::from_hours(1);
 /// A check reads at most this many batches to reach its view, which keeps a write buffer in memory.
 const CHECK_BATCHES_MAX: usize = 32;
@@ -91,8 +93,7 @@ impl Trends {
         queries: Arc<dyn Queries>,
         files: Arc<dyn DerivedFiles>,
     ) -> impl Future<Output = ()> {
-        // Hold the `reader` permit until the saved series are loaded. Otherwise a request would read the whole change
-        // feed from the beginning.
+        // Hold the `reader` permit until the saved series are loaded. Otherwise a request would rebuild them.
         let loading = Arc::clone(&self.reader).try_acquire_owned();
         async move {
             let (trends, disk) = (Arc::clone(&self), Arc::clone(&files));
@@ -190,7 +191,7 @@ impl Trends {
     }
 
     fn count_difference(&self, (contest, region): Place) {
-        tracing::error!(%contest, %region, "a trend differs from the stored sums; reading the whole feed");
+        tracing::error!(%contest, %region, "a trend differs from the stored sums; reading all histories");
         self.checks.fetch_add(1, Ordering::Relaxed);
         self.rebuilds.fetch_add(1, Ordering::Relaxed);
     }
@@ -217,8 +218,8 @@ impl Trends {
                 tracing::info!(index = saved.index, "read the saved trends");
                 *self.history.lock() = saved;
             }
-            Ok(Some(None)) => tracing::warn!("the saved trends are damaged; reading the whole feed"),
-            Err(error) => tracing::warn!(%error, "the saved trends cannot be read; reading the whole feed"),
+            Ok(Some(None)) => tracing::warn!("the saved trends are damaged; reading all histories"),
+            Err(error) => tracing::warn!(%error, "the saved trends cannot be read; reading all histories"),
         }
     }
 
@@ -260,10 +261,18 @@ impl Trends {
         true
     }
 
-    /// Reads one batch of the change feed. Returns `false` if the trend history has a higher log index than `view`.
-    /// That can happen after the history was loaded from disk.
+    /// Builds the series if there are none, and reads one batch of the change feed. Returns `false` if the trend history
+    /// has a higher log index than `view`. That can happen after the history was loaded from disk.
     pub(crate) fn advance(&self, view: &dyn StateView) -> Result<bool, ReadError> {
         let mut history = self.history.lock();
+        if history.prepare(view)? && history.index == 0 {
+            self.index.send_replace(0);
+            // Pages must not wait for the lock. The caller has the `reader` permit, so the history stays as it is.
+            if let Some(series) = MutexGuard::unlocked(&mut history, || rebuild::series(view))? {
+                (history.index, history.is_unsaved) = (view.index(), !series.is_empty());
+                history.series = series;
+            }
+        }
         let advanced = history.advance(view);
         self.index.send_replace(if history.is_unconfirmed { 0 } else { history.index });
         if let Some(place) = advanced?

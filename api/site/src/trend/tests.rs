@@ -129,7 +129,7 @@ fn series_file_format_is_stable_and_detects_corruption() {
 
 /// The random logs include amendments, rehearsals and elections. A restart is simulated after every eighth entry.
 #[test]
-fn restarts_do_not_change_the_series() {
+fn restarts_and_rebuilds_do_not_change_the_series() {
     let mut points = 0;
     for seed in 0..64_u32 {
         let block = |number: u32| Sha256::digest([seed, number].map(u32::to_be_bytes).concat());
@@ -147,6 +147,11 @@ fn restarts_do_not_change_the_series() {
                 continue;
             }
             assert_eq!(check::difference(&view, whole.ends()).unwrap(), None, "seed {seed}, index {index}");
+            assert_eq!(
+                rebuild::series(&view).unwrap().as_ref(),
+                Some(&whole.series),
+                "seed {seed}, index {index}"
+            );
             restarted = History::decode(&restarted.encode()).unwrap();
             assert_eq!(restarted.advance(&view).unwrap(), None, "seed {seed}, index {index}");
             assert_eq!((restarted.index, &restarted.series), (index, &whole.series), "seed {seed}");
@@ -195,7 +200,19 @@ fn end_of(history: &mut History, country: &Country, place: Place) -> Vec<u64> {
     let view = country.local().unwrap();
     history.advance(&*view).unwrap();
     assert_eq!(check::difference(&*view, history.ends()).unwrap(), None);
+    assert_eq!(rebuild::series(&*view).unwrap().as_ref(), Some(&history.series));
     history.series[&place].newest.votes.clone()
+}
+
+#[test]
+fn rebuild_counts_a_moved_form_once_in_each_place() {
+    let (country, mut history) = (country(&[100, 110]), History::default());
+    let here = station_codes()[0];
+    let there = sample::station(&format!("{}009", station_codes()[6].village()));
+    for (station, to) in [(here, there), (there, here)] {
+        amend(&country, Amendment::MoveStation { station, to });
+        assert_eq!(end_of(&mut history, &country, national("ppwp"))[0], 210);
+    }
 }
 
 #[test]
@@ -229,6 +246,7 @@ fn election_does_not_count_a_retired_contest_with_its_identifier() {
     amend(&country, Amendment::RetireContest { contest: national("pdpr").0, successor: None });
     count_in(&country, constituency("pdpr-11", "B"));
     assert_eq!(end_of(&mut history, &country, national("pdpr")), [10, 120]);
+    assert!(history.prepare(&*country.local().unwrap()).unwrap() && history.index > 0);
 }
 
 async fn next_check(trends: &Trends) {
