@@ -93,7 +93,7 @@ impl Progress {
         }
         let (began, cpu_before) = (Instant::now(), thread_cpu_time());
         let mut advance = Advance::new(&round.view, (&self.tree, self.index), index)?;
-        // A rebuild from index 0 reads all forms and takes minutes, and a node with a wrong state rebuilds repeatedly.
+        // A rebuild from index 0 reads all forms, and a node with a wrong state rebuilds repeatedly.
         // So a rebuild stays at low priority even past the deadline for signing, to avoid slowing down officers.
         let may_wait = || self.index == 0 || Instant::now() < self.deadline;
         let mut low_priority_time = Duration::ZERO;
@@ -235,6 +235,14 @@ impl Signer {
             return progress.lead(round);
         }
         progress.next = None;
+        // After a restore, read all forms while the leader does, not after it has opened the first checkpoint.
+        if progress.index == 0
+            && progress.refused.is_empty()
+            && self.is_sound()
+            && let Some(tree) = progress.tree_at(round, round.view.index())?
+        {
+            (progress.index, progress.tree) = (round.view.index(), tree);
+        }
         Ok(None)
     }
 
