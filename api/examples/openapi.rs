@@ -13,7 +13,7 @@ fn format(value: &Value, depth: usize) -> String {
     let (open, items, close): (_, Vec<String>, _) = match value {
         Value::Object(map) if depth < LINE_DEPTH && !map.is_empty() => {
             let member =
-                |(name, value): (&String, _)| format!("{}: {}", Value::from(name.as_str()), inner(value));
+                |(name, value): (&String, _)| format!("{}:{}", Value::from(name.as_str()), inner(value));
             ('{', map.iter().map(member).collect(), '}')
         }
         Value::Array(items) if depth < LINE_DEPTH && items.iter().any(Value::is_object) => {

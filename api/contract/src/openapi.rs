@@ -23,7 +23,7 @@ use crate::routes::{
 type Schemas = Vec<(String, RefOr<Schema>)>;
 
 /// A parameter that this many operations use is written once, under `components`.
-const SHARED_USES_MIN: usize = 3;
+const SHARED_USES_MIN: usize = 2;
 
 const INTRODUCTION: &str = "Election results, replicated on every node. They are provisional and not official.
 

@@ -103,6 +103,7 @@ fn officer(call: OfficerCall, method: MethodFilter, listener: Listener) -> Handl
         Call::WithdrawAttachment => on(method, attachments::withdraw),
         Call::GetRequest => on(method, requests::find),
         Call::ListImportedForms => on(method, imports::list),
+        Call::ConfirmForms => on(method, imports::confirm),
         Call::UndoImport => on(method, imports::undo),
         Call::FileComplaint => on(method, complaints::submit),
         Call::ListOpenComplaints => on(method, complaints::waiting),

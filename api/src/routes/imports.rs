@@ -1,10 +1,10 @@
-//! Marks the writes of an import, lists its forms, and undoes them page by page.
+//! Marks the writes of an import, confirms and lists its forms, and undoes them page by page.
 //!
 //! Invariant: a response reports the state that was read after the undo, never what was only proposed.
 
 use std::sync::Arc;
 
-use api_contract::dto::imports::{IMPORT_HEADER, ImportedForms, UndoBody};
+use api_contract::dto::imports::{ConfirmedForms, DigestsBody, IMPORT_HEADER, ImportedForms, UndoBody};
 use api_contract::error::{Code, Problem};
 use api_contract::limits::{BATCH_ITEMS_MAX, JSON_BYTES_MAX};
 use api_reads::imports::ImportPage;
@@ -17,6 +17,7 @@ use tally::account::{Role, Scope};
 use tally::command::{FormStep, Item, Principal};
 use tally::ids::ImportId;
 use tally::outcome::{Outcome, Refusal};
+use tally::phases::PHASES_LEVEL;
 
 use super::params::Params;
 use super::{HandlerState, ViewStamp, json, listed, precheck};
@@ -32,6 +33,38 @@ pub(super) fn principal(caller: &Caller, headers: &HeaderMap) -> Result<Principa
 fn parse_id(field: &str, text: &str) -> Result<ImportId, Problem> {
     ImportId::parse(text)
         .ok_or_else(|| Problem::invalid_field(field, texts::not_hexadecimal(ImportId::DIGITS)))
+}
+
+pub(super) async fn confirm(
+    State(state): State<HandlerState>,
+    Extension(caller): Extension<Caller>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Problem> {
+    precheck::role(&state, &caller, Role::undoes_imports).await?;
+    let import = parse_id("import", &id)?;
+    let (parts, body) = request.into_parts();
+    let (contest, digests) = DigestsBody::parse(&precheck::body(&parts, body, JSON_BYTES_MAX).await?)?;
+    // A leader of the previous release could not decode the command, and would fail the writes that travel with it.
+    if state.ports().queries.local()?.ledger()?.level < PHASES_LEVEL {
+        let level = state.linearizable().await?.ledger()?.level;
+        if level < PHASES_LEVEL {
+            return Err(Problem::of_refusal(&Refusal::LevelTooLow { level }));
+        }
+    }
+    let commands = digests.iter().map(|&(station, digest)| FormStep::Confirm { digest }.on(contest, station));
+    let items = commands.map(|command| Item { request: None, command }).collect();
+    let principal = Principal::Import { account: caller.account.id, session: caller.session, import };
+    let mut stations = Vec::new();
+    for ((station, _), answer) in digests.iter().zip(state.submit(principal, items).await) {
+        let outcome = answer?.outcome;
+        if let Outcome::Refused(refusal @ Refusal::Unauthenticated) = &outcome {
+            return Err(Problem::of_refusal(refusal));
+        }
+        // The client sends any other form in a batch, which stores it or explains the refusal.
+        stations.extend((outcome == Outcome::Done).then(|| station.to_string()));
+    }
+    json(StatusCode::OK, &ConfirmedForms { stations })
 }
 
 /// The page that a request selects.

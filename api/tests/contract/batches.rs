@@ -130,3 +130,45 @@ async fn batch_with_unknown_outcome_is_503_and_retry_succeeds() {
     assert_eq!(reply.body["results"][0]["status"], 201);
     assert_eq!(reply.body["results"][1]["status"], 201);
 }
+
+#[tokio::test]
+async fn confirmation_lists_the_counted_forms_with_these_digests() {
+    const PATH: &str = "/api/v1/imports/00000000000000aa/confirmations";
+    let world = World::counted().await;
+    let token = world.token("admin").await;
+    let ask = async |contest: &str, digests: Value| {
+        world.by(&token, "POST", PATH, &[], Some(&json!({"contest": contest, "digests": digests}))).await
+    };
+    let (counted, held) = (
+        &world.stored(STATION).await["history"][0]["digest"],
+        &world.stored(SECOND).await["history"][0]["digest"],
+    );
+    let all = json!({STATION: counted, SECOND: held, FAR: counted, "3175091001999": counted});
+    assert_eq!(ask("ppwp", all.clone()).await.body, json!({"stations": [STATION]}));
+    assert_eq!(ask("ppwp", json!({STATION: held})).await.body, json!({"stations": []}));
+    assert_eq!(ask("lain", all).await.body, json!({"stations": []}));
+
+    let many = (0..=500).map(|number| (format!("3175091001{number:03}"), counted.clone())).collect();
+    for (digests, pointer) in [
+        (json!({}), "/digests"),
+        (Value::Object(many), "/digests"),
+        (json!({"31": counted}), "/digests/31"),
+        (json!({STATION: "abc"}), "/digests/3175091001087"),
+    ] {
+        let reply = ask("ppwp", digests).await;
+        refused(&reply, 400, "bad-request");
+        assert_eq!(reply.body["errors"][0]["pointer"], pointer);
+    }
+}
+
+#[tokio::test]
+async fn confirmation_is_not_proposed_during_a_rolling_upgrade() {
+    let world = World::founded_at(tally::phases::PHASES_LEVEL - 1);
+    world.add_account("admin", "super_admin", "0").await;
+    let (token, body) =
+        (world.token("admin").await, json!({"contest": "ppwp", "digests": {STATION: "0".repeat(64)}}));
+    let before = world.node.index();
+    let reply =
+        world.by(&token, "POST", "/api/v1/imports/00000000000000aa/confirmations", &[], Some(&body)).await;
+    assert_eq!((reply.status, world.node.index()), (400, before), "{reply:?}");
+}

@@ -149,6 +149,10 @@ fn maintenance() -> Vec<RightsCase> {
             "/api/v1/master/amendments",
             json!({"reason": "uji", "amendments": [{"action": "end_rehearsal"}]}),
         ),
+        post(
+            "/api/v1/imports/0000000000000000/confirmations",
+            json!({"contest": "ppwp", "digests": {"3175091001087": "0".repeat(64)}}),
+        ),
         post("/api/v1/imports/0000000000000000/undo", json!({"reason": "uji"})),
         post(
             "/api/v1/dry-runs",

@@ -134,10 +134,14 @@ pub(crate) fn account(username: &str, role: &str, scope: &str) -> Value {
 impl World {
     /// A newly initialised cluster without master data.
     pub(crate) fn founded() -> Self {
+        Self::founded_at(tally::LEVEL_NEWEST)
+    }
+
+    pub(crate) fn founded_at(level: u32) -> Self {
         let node = ModelNode::new();
         node.apply(Principal::System, vec![sample::item(sample::found("uji"))]);
         let raise = |level| sample::item(tally::command::Command::RaiseLevel { level });
-        node.apply(Principal::System, (2..=tally::LEVEL_NEWEST).map(raise).collect());
+        node.apply(Principal::System, (2..=level).map(raise).collect());
         Self::over(node)
     }
 

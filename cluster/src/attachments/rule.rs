@@ -42,6 +42,7 @@ pub(crate) fn attachment_refs(item: &Item) -> Option<AttachmentRefs<'_>> {
         | FormStep::Approve { .. }
         | FormStep::Complain { .. }
         | FormStep::Undo { .. }
+        | FormStep::Confirm { .. }
         | FormStep::ReleaseText { .. }
         | FormStep::WithdrawText { .. }
         | FormStep::AnswerComplaint { .. } => None,

@@ -151,6 +151,7 @@ fn step_bytes(step: &FormStep) -> usize {
         FormStep::Complain { complaint, .. } => complaint.text.len(),
         FormStep::AnswerComplaint { text, .. } => text.len(),
         FormStep::ReleaseText { .. } => 0,
+        FormStep::Confirm { digest } => digest.0.len(),
     }
 }
 

@@ -14,10 +14,10 @@ use tally::region::StationCode;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::feed::{Content, Entry, Feed};
+use super::feed::{Content, Entry, Feed, Survey};
 use super::plan::Plan;
 use super::rejects::{Reject, Rejects};
-use super::submission::{Outcome, Sender, Submission};
+use super::submission::{Candidate, DigestPolicy, Outcome, Sender};
 use super::summary::{RowStatus, Summary};
 
 const BATCH_FORMS_MAX: usize = 500;
@@ -25,20 +25,15 @@ const BATCH_FORMS_MAX: usize = 500;
 /// options would exceed the request size limit.
 const BATCH_BOXES_MAX: usize = 50_000;
 
-/// The forms of a file, before any is sent.
-#[derive(Debug, Default)]
-pub struct Survey {
-    pub forms: u64,
-    /// Stations abroad that have a form.
-    pub abroad: BTreeSet<StationCode>,
-}
-
-/// Reads the whole file. Malformed rows go to `rejects`.
+/// Reads the whole file, unless [`Feed::check`] has already made the survey. Malformed rows go to `rejects`.
 pub fn survey(
     feed: &Feed<'_>,
     mut rejects: Option<&mut Rejects>,
     progress: &ProgressBar,
 ) -> Result<Survey, Failure> {
+    if let Some(survey) = &feed.survey {
+        return Ok(survey.clone());
+    }
     let mut survey = Survey::default();
     for entry in feed.entries() {
         let Entry { rows, content } = entry?;
@@ -89,8 +84,9 @@ impl<'i> Import<'i> {
         let layout = feed.layout;
         let status = client.status().await?;
         let keys = Uuid::new_v5(&Uuid::NAMESPACE_URL, format!("rakit://{}", status.value.cluster).as_bytes());
-        let sender =
-            &Sender { client, plan, contest, layout, keys, before: status.index.unwrap_or_default() };
+        let (before, digests) =
+            (status.index.unwrap_or_default(), DigestPolicy::new(client, status.value.level).await?);
+        let sender = &Sender { client, plan, contest, layout, keys, before, digests };
         let size =
             BATCH_BOXES_MAX.checked_div(layout.box_names().count()).unwrap_or(1).clamp(1, BATCH_FORMS_MAX);
         let mut entries = feed.entries();
@@ -124,7 +120,7 @@ impl<'i> Import<'i> {
         &mut self,
         entries: &mut impl Iterator<Item = Result<Entry, Failure>>,
         sender: &Sender<'_>,
-        batch: &mut Vec<Submission>,
+        batch: &mut Vec<Candidate>,
         size: usize,
     ) -> Result<bool, Failure> {
         while batch.len() < size {
@@ -132,7 +128,7 @@ impl<'i> Import<'i> {
             let lacks_station = matches!(content, Content::WrongStation(_));
             let (code, rule, fault) = match content {
                 Content::Form(station, form) => {
-                    batch.push(sender.submission(rows, station, &form));
+                    batch.push(Candidate::new(rows, station, form, sender.contest));
                     continue;
                 }
                 Content::WithoutVotes => {

@@ -16,8 +16,8 @@ use crate::contest::Contest;
 use crate::earlier::EarlierResult;
 use crate::form::Form;
 use crate::ids::{
-    AccountId, Address, AttachmentId, ContestId, Fingerprint, ImportId, LogTime, NodeId, RequestKey,
-    SessionId,
+    AccountId, Address, AttachmentId, ContestId, Fingerprint, FormDigest, ImportId, LogTime, NodeId,
+    RequestKey, SessionId,
 };
 use crate::log::LogCommand;
 use crate::organiser::{OrganiserChange, Profile};
@@ -330,6 +330,10 @@ pub enum FormStep {
     Undo {
         import: ImportId,
         reason: String,
+    },
+    /// Records that the caller's import confirms the station's counted form. Needs feature level 11.
+    Confirm {
+        digest: FormDigest,
     },
 }
 

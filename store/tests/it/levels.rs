@@ -426,6 +426,14 @@ fn import_and_its_undo_match_golden_bytes() {
 }
 
 #[test]
+fn confirmation_by_digest_matches_golden_bytes() {
+    use tally::sample::{STATIONS, importer, item, ppwp, proposal, station};
+    let step = tally::command::FormStep::Confirm { digest: tally::ids::FormDigest([7; 32]) };
+    let proposed = proposal(importer(2), 1, vec![item(step.on(ppwp(), station(STATIONS[0])))]);
+    golden_values("import-confirmation-v1", &[proposed], &[], &[]);
+}
+
+#[test]
 fn resend_and_its_counts_match_golden_bytes() {
     use tally::ids::{AccountId, SessionId};
     let phone = tally::command::Principal::Resend { account: AccountId(2), session: SessionId([3; 16]) };

@@ -183,6 +183,45 @@ async fn undo_leaves_the_rows_that_the_right_file_has_too() {
     fsck(&cluster).await;
 }
 
+/// The first batch of 500 forms is sent whole. It shows that the file is mostly unchanged, so later batches send digests first.
+#[tokio::test]
+async fn undo_leaves_the_forms_that_a_long_file_confirmed_by_digest() {
+    let (cluster, villages) = (Cluster::single().await, [("3101011001", 600), ("3101011002", 600)]);
+    cluster.load(&villages).await;
+    let codes = |(village, count): (&'static str, u32)| {
+        (1..=count).map(move |number| format!("{village}{number:03}"))
+    };
+    let all: Vec<String> = villages.into_iter().flat_map(codes).collect();
+    let votes = |number: usize| [60 + number % 50, 70 + number % 13, 30 + number % 7];
+    let first = import(&cluster, &table(&all[..1_190], votes), &[]).await;
+    let later = table(&all, |number| if number % 100 == 99 { [100, 61, 20] } else { votes(number) });
+    let series = r#"rakit_http_request_duration_seconds_count{listener="officer",kind="write"}"#;
+    let writes_before = cluster.metric(0, series).await.unwrap();
+    let summary =
+        load(&cluster, "tallies", &later, &["--corrections", "--in-flight", "1"]).await.expect_code(0).json();
+    let figures = ["read", "accepted", "corrected", "unchanged"].map(|name| summary[name].as_u64().unwrap());
+    assert_eq!(figures, [1_200, 10, 11, 1_179], "{summary}");
+    // A sign-in, three batches with their corrections, and the digests of two.
+    assert!(cluster.metric(0, series).await.unwrap() - writes_before >= 9.0);
+
+    let undone = undo(&cluster, &first, &[]).await.json();
+    assert_eq!(left(&undone).iter().filter(|(_, status)| *status == "confirmed").count(), 1_179);
+    for id in [summary["import"].as_str().unwrap(), &first] {
+        undo(&cluster, id, &[]).await.expect_code(0);
+    }
+    assert_eq!(sums(&cluster).await["progress"]["reported"], 0);
+    fsck(&cluster).await;
+}
+
+#[tokio::test]
+async fn confirmed_form_is_unchanged_in_a_run_without_confirm() {
+    let cluster = small_cluster().await;
+    let miscounted = format!("{VOTES},suara_sah\n{},70,70,30,171\n", stations()[0]);
+    load(&cluster, "tallies", &miscounted, &[]).await.expect_code(1);
+    import(&cluster, &miscounted, &["--confirm"]).await;
+    assert_eq!(load(&cluster, "tallies", &miscounted, &[]).await.expect_code(0).json()["unchanged"], 1);
+}
+
 #[tokio::test]
 async fn undo_lists_the_forms_that_it_leaves_alone() {
     let (cluster, stations) = (small_cluster().await, stations());

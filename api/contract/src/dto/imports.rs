@@ -1,11 +1,16 @@
-//! Wire types for the forms that an import has written, and for undoing them.
+//! Wire types for the forms that an import has written, and for confirming and undoing them.
+
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tally::command::REASON_BYTES_MAX;
+use tally::ids::{ContestId, FormDigest, parse_hex};
+use tally::region::StationCode;
 use utoipa::ToSchema;
 
-use super::description::body;
+use super::description::{BodyField, body};
 use super::sets;
+use crate::limits::BATCH_ITEMS_MAX;
 
 /// The request header that names the import to which a batch or a release belongs.
 pub const IMPORT_HEADER: &str = "rakit-import";
@@ -22,6 +27,43 @@ body! {
     fn build(body) -> Option<String> {
         reason
     }
+}
+
+body! {
+    /// Body of `POST /imports/{import}/confirmations`.
+    #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+    #[serde(deny_unknown_fields)]
+    pub struct DigestsBody {
+        /// The contest.
+        pub contest: String => parsed(ContestId::parse, texts::contest_id_wrong()),
+        /// The digest of each station's form; at most 500.
+        pub digests: BTreeMap<String, String> => with(digests),
+    }
+
+    fn build(body) -> Option<(ContestId, Vec<(StationCode, FormDigest)>)> {
+        contest.zip(digests)
+    }
+}
+
+fn digests(field: &BodyField<'_>) -> Option<Vec<(StationCode, FormDigest)>> {
+    let stations = Some(field.map()?).filter(|stations| (1..=BATCH_ITEMS_MAX).contains(&stations.len()));
+    let stations = field.or_refuse(stations, texts::batch_size_wrong(BATCH_ITEMS_MAX))?;
+    // Build the messages only for wrong fields.
+    let parse = |code: &String| {
+        let member = field.get(code);
+        let station = StationCode::parse(code).or_else(|| member.or_refuse(None, texts::not_a_station()))?;
+        let digest =
+            parse_hex(member.str()?).or_else(|| member.or_refuse(None, texts::not_hexadecimal(64)))?;
+        Some((station, FormDigest(digest)))
+    };
+    Some(stations.keys().filter_map(parse).collect())
+}
+
+/// The forms that an import need not send.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct ConfirmedForms {
+    /// The stations whose counted form has that digest.
+    pub stations: Vec<String>,
 }
 
 /// One page of the forms that an import has written, in the order of writing.

@@ -75,3 +75,6 @@ pub(super) const ROLLOUT: &str =
     r#"{"goal": "settings", "done": [1], "current": 2, "step": "drain", "waiting": [3], "halted": null}"#;
 pub(super) const WITNESS: &str =
     r#"{"key": "saksi.example+5000a023+BNdamAGCsQq31Uv+08lkBzoO4XLz2qYjJa8CGmj3B1Ea"}"#;
+
+pub(super) const DIGESTS: &str = r#"{"contest": "ppwp", "digests":
+    {"3175091001087": "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"}}"#;

@@ -18,7 +18,7 @@ use crate::dto::contests::Contests;
 use crate::dto::dry_run::DryRunBody;
 use crate::dto::earlier::EarlierBody;
 use crate::dto::forms::Forms;
-use crate::dto::imports::{ImportedForms, UndoBody};
+use crate::dto::imports::{ConfirmedForms, DigestsBody, ImportedForms, UndoBody};
 use crate::dto::joining::{JoinAnswer, JoinBody};
 use crate::dto::master::{AccountsBody, Defined, RegionsBody};
 use crate::dto::organiser::{OrganiserBody, ProfilesBody};
@@ -118,6 +118,10 @@ routes! {
             "The stored outcome for an Idempotency-Key. 404 if the key is unknown.";
         ListImportedForms: Get "/api/v1/imports/{import}", TOKEN, [FRESHNESS, PAGING] => [page::<ImportedForms>()],
             "Forms of an import | Formulir dari satu impor", "Shows whether each form can be undone. For super admins.";
+        ConfirmForms: Post "/api/v1/imports/{import}/confirmations", TOKEN, [], body::<DigestsBody>(examples::DIGESTS)
+            => [json::<ConfirmedForms>(200)],
+            "Confirm unchanged forms | Konfirmasi formulir yang tidak berubah",
+            "Records that the import has these forms too, and stores no form. Safe to repeat. For super admins.";
         UndoImport: Post "/api/v1/imports/{import}/undo", TOKEN, [PAGING],
             body::<UndoBody>(r#"{"reason": "Berkas yang dimuat keliru"}"#) => [json::<ImportedForms>(200)],
             "Undo one page of an import | Batalkan satu halaman impor",

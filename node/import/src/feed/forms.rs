@@ -67,7 +67,7 @@ impl Reader<'_> {
         vec![Entry { rows, content }]
     }
 
-    fn check(self, row: &Row) -> Result<(), Fault> {
+    pub(super) fn check(self, row: &Row) -> Result<(), Fault> {
         row.check()?;
         let Selection::Unclear(column) = self.layout.selection(row) else { return Ok(()) };
         Err(row.fault(

@@ -48,6 +48,10 @@ impl Groups {
         self.sizes.retain(|_, size| size.rows > 1);
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.sizes.is_empty()
+    }
+
     /// Yields the rows of each group. `open` starts a pass over the rows that were counted.
     pub(super) fn gather<'g, R: Iterator<Item = Result<(u64, Row), Fault>>>(
         &'g self,

@@ -37,6 +37,26 @@ use crate::places::register::CodedPlaces;
 /// Memory for the rows of stations whose last row has not been read yet. A file that needs more is read several times.
 const WAITING_BYTES_MAX: usize = 128 << 20;
 
+/// The forms of a file, before any is sent.
+#[derive(Clone, Debug, Default)]
+pub struct Survey {
+    pub forms: u64,
+    /// Stations abroad that have a form.
+    pub abroad: BTreeSet<StationCode>,
+}
+
+impl Survey {
+    /// Adds a row that is a whole form. `None` if the row is malformed.
+    fn with_row(mut self, reader: Reader<'_>, station: Option<StationCode>, row: &Row) -> Option<Self> {
+        reader.check(row).ok()?;
+        self.forms = self.forms.saturating_add(1);
+        let has_form = |entry: &Entry| matches!(entry.content, Content::Form(..));
+        let is_form = || reader.entries(vec![row.clone()]).iter().any(has_form);
+        self.abroad.extend(station.filter(|station| station.abroad() && is_form()));
+        Some(self)
+    }
+}
+
 /// A file of forms that has been checked to its end.
 pub struct Feed<'f> {
     file: &'f TableFile,
@@ -44,6 +64,8 @@ pub struct Feed<'f> {
     pub origin: Origin,
     /// A warning for each column of votes that the mapping leaves out.
     pub warnings: Vec<String>,
+    /// Known if each station has one well-formed row, as in most files. Other files need another pass.
+    pub(crate) survey: Option<Survey>,
     groups: Groups,
     strays: Strays,
     /// The stations of a table that has a row for each box.
@@ -67,17 +89,21 @@ impl<'f> Feed<'f> {
         let (mut origin, mut strays) = (Origin::of(file, &layout.contest), Strays::default());
         let mut groups = Groups::new(bytes_max);
         let mut stations = BTreeSet::new();
+        let mut survey = layout.keyed.is_none().then(Survey::default);
         for row in rows(file, layout)? {
             let (group, row) = row.map_err(failure)?;
             groups.count(group, &row).map_err(failure)?;
             origin.note(&row, &layout.contest);
             unread.note(layout, &row);
+            let reader = Reader { layout, strays: &strays };
+            survey = survey.and_then(|survey| survey.with_row(reader, StationCode::new(group), &row));
             match (&layout.keyed, StationCode::new(group)) {
                 (Some(keyed), None) => strays.note(keyed, &row, None),
                 (keyed, station) => stations.extend(station.filter(|_| keyed.is_some())),
             }
         }
         groups.forget_single_rows();
+        let survey = survey.filter(|_| groups.is_empty());
         let mut warnings = Vec::new();
         for fault in unread.with_votes(table.header(), layout.names_columns) {
             if !layout.names_columns {
@@ -85,7 +111,7 @@ impl<'f> Feed<'f> {
             }
             warnings.push(format!("{}: {}", file.name, localised(&fault.message())));
         }
-        Ok(Self { file, layout, origin, warnings, groups, strays, stations })
+        Ok(Self { file, layout, origin, warnings, survey, groups, strays, stations })
     }
 
     /// Stops a file that has names beside its codes, if they disagree in the cluster's register.

@@ -4,6 +4,7 @@
 
 mod dry_run;
 mod stored;
+mod unchanged;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,6 +30,7 @@ use tally::station::CountKind;
 use tokio::time::Instant;
 use uuid::Uuid;
 
+pub(super) use self::unchanged::DigestPolicy;
 use super::decision::{RowDecision, decide};
 use super::feed::{Layout, marks};
 use super::plan::Plan;
@@ -40,8 +42,30 @@ const RELEASE_REASON: &str = "impor: dijumlahkan di sumbernya";
 /// Pause before forms with an unknown outcome are sent again.
 const UNKNOWN_PAUSE: Duration = Duration::from_millis(50);
 
+/// A form of the file, before it is sent.
+pub(super) struct Candidate {
+    rows: Vec<Row>,
+    station: StationCode,
+    form: tally::form::Form,
+    digest: String,
+    irregular_kind: Option<CountKind>,
+}
+
+impl Candidate {
+    pub(super) fn new(
+        rows: Vec<Row>,
+        station: StationCode,
+        form: tally::form::Form,
+        contest: &Contest,
+    ) -> Self {
+        let kind = rows.first().and_then(|row| marks::count_kind(row).ok());
+        let digest = hex(&form_digest(&form, contest).0);
+        Self { rows, station, form, digest, irregular_kind: kind.filter(|kind| kind.is_irregular()) }
+    }
+}
+
 /// A form in flight.
-pub(super) struct Submission {
+struct Submission {
     rows: Vec<Row>,
     item: BatchItem,
     digest: String,
@@ -86,6 +110,7 @@ pub(super) struct Sender<'s> {
     pub(super) keys: Uuid,
     /// The cluster's applied log index just before this import sent its first form.
     pub(super) before: u64,
+    pub(super) digests: DigestPolicy,
 }
 
 /// Prints, once per process, that the disks are full and that the import waits up to `patience` for disk space.
@@ -144,27 +169,20 @@ impl Submission {
 }
 
 impl Sender<'_> {
-    pub(super) fn submission(
-        &self,
-        rows: Vec<Row>,
-        station: StationCode,
-        form: &tally::form::Form,
-    ) -> Submission {
-        let own = rows.first().and_then(|row| marks::count_kind(row).ok()).filter(|kind| kind.is_irregular());
-        let kind = self.plan.rehearsal.then_some(CountKind::Rehearsal).or(own);
+    fn submission(&self, Candidate { rows, station, form, digest, irregular_kind }: Candidate) -> Submission {
+        let kind = self.plan.rehearsal.then_some(CountKind::Rehearsal).or(irregular_kind);
         let item = BatchItem {
             key: String::new(),
             contest: self.plan.contest.clone(),
             station: station.to_string(),
             if_revision: 0,
-            form: Form::of(form, self.contest),
+            form: Form::of(&form, self.contest),
             confirm: Vec::new(),
             reason: None,
             attachments: Vec::new(),
             observed_at: None,
             count_kind: kind.map(|kind| kind.name().to_owned()),
         };
-        let digest = hex(&form_digest(form, self.contest).0);
         self.with_key(Submission { rows, item, digest, fresh: false, changes: Vec::new() })
     }
 
@@ -193,9 +211,10 @@ impl Sender<'_> {
     }
 
     /// Sends a batch, or its dry run, until every form has an outcome.
-    pub(super) async fn settle(&self, mut batch: Vec<Submission>) -> Result<Vec<Outcome>, Failure> {
+    pub(super) async fn settle(&self, mut batch: Vec<Candidate>) -> Result<Vec<Outcome>, Failure> {
+        let mut outcomes = self.take_unchanged(&mut batch).await?;
+        let mut batch: Vec<_> = batch.into_iter().map(|candidate| self.submission(candidate)).collect();
         let mut accepted = Vec::new();
-        let mut outcomes = Vec::with_capacity(batch.len());
         let mut answered = Instant::now();
         while !batch.is_empty() {
             let body = BatchBody { items: batch.iter().map(|submission| submission.item.clone()).collect() };
@@ -251,6 +270,7 @@ impl Sender<'_> {
             }
             tokio::time::sleep(UNKNOWN_PAUSE).await;
         }
+        self.digests.note(&outcomes);
         Ok(outcomes)
     }
 
@@ -271,6 +291,10 @@ impl Sender<'_> {
                 submission.item.confirm = rules;
                 submission.item.reason.get_or_insert_with(|| CONFIRMATION_REASON.to_owned());
                 return Ok(Step::Again(self.with_key(submission)));
+            }
+            // The refusal may be a replay from an earlier run, which then confirmed and stored the form.
+            RowDecision::Confirm(_) if !submission.fresh => {
+                return Ok(Step::Again(submission.with_fresh_key()));
             }
             RowDecision::Confirm(rules) => ("confirmation-required".to_owned(), rules),
             RowDecision::Ended { code: Some(code), .. } if code == "stale-revision" => {

@@ -98,6 +98,7 @@ choice! {
         // Available from feature level 11 on.
         40 => ReleaseText { number: u32 },
         41 => WithdrawText { number: u32, reason: String },
+        45 => Confirm { digest: [u8; 32] },
     }
 }
 

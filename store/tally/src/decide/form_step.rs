@@ -4,6 +4,7 @@ use crate::amendment::AMENDMENTS_LEVEL;
 use crate::command::FormStep;
 use crate::complaint::TEXTS_LEVEL;
 use crate::form::LONE_TOTAL_LEVEL;
+use crate::phases::PHASES_LEVEL;
 use crate::station::{CountKind, IMPORT_LEVEL, UNMARKED_LEVEL};
 
 use super::acceptance::PHOTOS_FOLLOW_LEVEL;
@@ -32,6 +33,7 @@ pub(super) const fn level_required(step: &FormStep) -> u32 {
         }
         FormStep::Attach { .. } => PHOTOS_FOLLOW_LEVEL,
         FormStep::Undo { .. } => IMPORT_LEVEL,
+        FormStep::Confirm { .. } => PHASES_LEVEL,
         FormStep::ReleaseText { .. } | FormStep::WithdrawText { .. } => TEXTS_LEVEL,
         FormStep::Report { .. }
         | FormStep::Correct { .. }
@@ -89,5 +91,6 @@ pub(super) fn decide(
             complaint_text::withdraw(case, caller, draft, target, *number, reason)
         }
         FormStep::Undo { import, reason } => undo::decide(case, caller, draft, target, *import, reason),
+        FormStep::Confirm { digest } => imports::confirm_digest(case, caller, draft, target, *digest),
     }
 }

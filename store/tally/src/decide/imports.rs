@@ -5,18 +5,20 @@
 
 use alloc::vec::Vec;
 
+use crate::account::Role;
 use crate::command::{Command, FormStep};
 use crate::form::Form;
-use crate::ids::ImportId;
+use crate::ids::{FormDigest, ImportId};
 use crate::outcome::{Outcome, Refusal};
 use crate::phases::PHASES_LEVEL;
 use crate::row::{Change, Row, RowKey};
 use crate::state::RowError;
-use crate::station::Event;
+use crate::station::{Event, Tally};
 
 use super::draft::{Case, Draft};
-use super::error::{DecideError, Stop};
-use super::rights;
+use super::error::{CommandResult, DecideError, Stop};
+use super::rights::{self, Caller};
+use super::tallying::{Target, find, invalid_state};
 
 /// A form remembers at most this many imports that confirmed it. A feed is imported again every few minutes.
 const CONFIRMERS_MAX: usize = 3;
@@ -81,16 +83,43 @@ pub(super) fn confirm_repeated(
 
 /// Records that an import has brought the numbers that another import stored. `command` was refused for its revision.
 pub(super) fn confirm(case: &Case<'_>, draft: &mut Draft, command: &Command) -> Result<(), RowError> {
-    let (Some(import), &Command::OnForm { contest, station, step: FormStep::Report { ref submission } }) =
+    let (Some(_), &Command::OnForm { contest, station, step: FormStep::Report { ref submission } }) =
         (import_of(case), command)
     else {
         return Ok(());
     };
-    let Some(tally) =
-        case.rows.tally(contest, station)?.filter(|tally| agrees(&submission.form, &tally.form))
-    else {
-        return Ok(());
-    };
+    let tally = case.rows.tally(contest, station)?.filter(|tally| agrees(&submission.form, &tally.form));
+    tally.map_or(Ok(()), |tally| add_confirmer(case, draft, Target { contest, station }, tally))
+}
+
+/// Decides `Confirm`: like [`confirm`], for an import that names its form by the digest. A repeated command changes
+/// nothing, so it needs no idempotency key.
+pub(super) fn confirm_digest(
+    case: &Case<'_>,
+    caller: &Caller<'_>,
+    draft: &mut Draft,
+    target: Target,
+    digest: FormDigest,
+) -> CommandResult {
+    find(case, target)?;
+    caller.station_step(Role::undoes_imports, target.station)?;
+    match case.rows.tally(target.contest, target.station)? {
+        // An import may have to release a held form.
+        Some(tally) if tally.digest == digest && !tally.state.counted() => Err(invalid_state(tally)),
+        Some(tally) if tally.digest == digest => {
+            add_confirmer(case, draft, target, tally)?;
+            Ok(Outcome::Done)
+        }
+        other => {
+            let current_revision = other.map_or(0, |tally| tally.revision);
+            Err(Refusal::StaleRevision { current_revision, digest: other.map(|tally| tally.digest) }.into())
+        }
+    }
+}
+
+fn add_confirmer(case: &Case<'_>, draft: &mut Draft, target: Target, tally: &Tally) -> Result<(), RowError> {
+    let Some(import) = import_of(case) else { return Ok(()) };
+    let Target { contest, station } = target;
     for sequence in (1..=tally.events).rev().take(EVENTS_MAX) {
         let Some(event) = case.rows.event(contest, station, sequence)?.filter(|event| event.form.is_some())
         else {

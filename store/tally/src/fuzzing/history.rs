@@ -97,7 +97,7 @@ impl Recorder {
             return Some(());
         }
         if level >= IMPORT_LEVEL && choice >= 0xd0 {
-            let (principal, command) = import_step(script, &self.world)?;
+            let (principal, command) = import_step(script, &self.world, level)?;
             self.entry(principal, [item(command)].into());
             return Some(());
         }
@@ -166,12 +166,16 @@ fn report(script: &mut Script<'_>, contest: ContestId) -> Option<Command> {
     Some(FormStep::Report { submission }.on(contest, station(script.choose(&world::stations())?)))
 }
 
-/// A form that one of two imports writes, or an undo of that import.
-fn import_step(script: &mut Script<'_>, world: &World) -> Option<(Principal, Command)> {
+/// A form that one of two imports writes or confirms, or an undo of that import.
+fn import_step(script: &mut Script<'_>, world: &World, level: u32) -> Option<(Principal, Command)> {
     let choice = script.byte()?;
     let number = choice % 2;
     // Two stations only, so that an undo often meets a form of its import.
     let code = station(script.choose(&sample::STATIONS[..2])?);
+    if level >= PHASES_LEVEL && choice >= 0xe0 {
+        let digest = world.model.tally(ppwp(), code).map(|tally| tally.digest).unwrap_or_default();
+        return Some((sample::importer(number), FormStep::Confirm { digest }.on(ppwp(), code)));
+    }
     if choice >= 0x80 {
         let step = FormStep::Undo { import: ImportId([number; 8]), reason: "berkas keliru".into() };
         return Some((sample::ADMIN, step.on(ppwp(), code)));

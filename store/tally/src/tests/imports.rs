@@ -7,6 +7,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::amendment::{Amendment, Obstacle};
 use crate::command::{Command, FormStep, Proposal, StationDefinition};
+use crate::digest::form_digest;
 use crate::fuzzing::history;
 use crate::ids::{AttachmentId, ImportId, LogTime};
 use crate::model::Model;
@@ -81,6 +82,59 @@ fn undo_leaves_a_form_that_a_later_import_repeated_with_the_same_key() {
         world.accept(ADMIN, undo_of(code, 1));
     }
     assert!(is_missing(&world, FIRST) && !is_missing(&world, HERE));
+}
+
+fn confirmation_of(code: &str, submission: &Submission) -> Command {
+    let digest = form_digest(&submission.form, &crate::sample::contest());
+    FormStep::Confirm { digest }.on(ppwp(), station(code))
+}
+
+#[test]
+fn digest_confirms_a_form_as_the_whole_form_does() {
+    let rows_after = |again: fn(&mut World)| {
+        let mut world = at_level(crate::LEVEL_NEWEST);
+        world.accept(importer(1), report_of(HERE, whole()));
+        again(&mut world);
+        let is_import = |key: &RowKey| {
+            matches!(key, RowKey::Import(..) | RowKey::Confirmers(..) | RowKey::Confirmation(..))
+        };
+        let mut rows = world.model.rows().clone();
+        rows.retain(|key, _| is_import(key));
+        world.accept(ADMIN, undo_of(HERE, 1));
+        assert!(!is_missing(&world, HERE));
+        rows
+    };
+    assert_eq!(
+        rows_after(|world| {
+            for _ in 0..2 {
+                assert_eq!(world.ask(importer(2), confirmation_of(HERE, &whole())), Outcome::Done);
+            }
+        }),
+        rows_after(|world| drop(world.refusal(importer(2), report_of(HERE, whole())))),
+    );
+}
+
+#[test]
+fn digest_confirms_only_an_equal_counted_form_of_an_open_contest() {
+    let confirmation = || confirmation_of(HERE, &whole());
+    let level = crate::phases::PHASES_LEVEL - 1;
+    assert_eq!(at_level(level).refusal(ADMIN, confirmation()), Refusal::LevelTooLow { level });
+
+    let mut world = at_level(crate::LEVEL_NEWEST);
+    let missing = Refusal::StaleRevision { current_revision: 0, digest: None };
+    assert_eq!(world.refusal(importer(2), confirmation()), missing);
+    world.accept(importer(1), report_of(HERE, whole()));
+    let other = world.refusal(importer(2), confirmation_of(HERE, &shifted(1)));
+    assert!(matches!(other, Refusal::StaleRevision { current_revision: 1, .. }));
+    for principal in [OFFICER, CERTIFIER, AUDITOR, Principal::Operator, Principal::Public] {
+        assert_eq!(world.refusal(principal, confirmation()), Refusal::Forbidden);
+    }
+    world.accept(CERTIFIER, hold_of(HERE, 1));
+    assert!(matches!(world.refusal(importer(2), confirmation()), Refusal::InvalidState { .. }));
+    world.accept(CERTIFIER, release_of(HERE, 1));
+    world.accept(ADMIN, amend(Amendment::RetireContest { contest: ppwp(), successor: None }));
+    assert_eq!(world.refusal(importer(2), confirmation()), Refusal::Obstructed(Obstacle::Retired));
+    assert!(!world.model.rows().keys().any(|key| matches!(key, RowKey::Confirmers(..))));
 }
 
 #[test]
