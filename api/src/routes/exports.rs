@@ -67,12 +67,7 @@ pub(super) async fn download(
     let accepted = headers.get_all(ACCEPT_ENCODING).iter().any(|value| accepts_gzip(value.as_bytes()));
     let packed = format.packs() && accepted;
     let order = Order { contest: contest.id, region, format, packed };
-    // The other requests need the whole file's length or hash. HTTP/1.0 has no other way to mark the end, and a
-    // proxy hides its client's protocol.
-    let is_direct =
-        !["x-forwarded-for", "forwarded", "via"].into_iter().any(|name| headers.contains_key(name));
-    let marks_end = is_direct && protocol >= Version::HTTP_11;
-    let may_grow = method == Method::GET && marks_end && !headers.contains_key(IF_NONE_MATCH);
+    let may_grow = takes_growing_file(&method, protocol, &headers);
     let export =
         get_or_build(&state, address, order, ExportFreshness { epoch, version, index, may_grow }).await?;
     let mut response = Response::new(Body::empty());
@@ -142,6 +137,14 @@ fn problem(failure: Failure, index: u64) -> Problem {
     }
 }
 
+/// Whether the response may begin before the file is complete. The other requests need the whole file's length or hash.
+/// HTTP/1.0 has no other way to mark the end, and a proxy hides its client's protocol.
+fn takes_growing_file(method: &Method, protocol: Version, headers: &HeaderMap) -> bool {
+    let is_direct =
+        !["x-forwarded-for", "forwarded", "via"].into_iter().any(|name| headers.contains_key(name));
+    method == Method::GET && is_direct && protocol >= Version::HTTP_11 && !headers.contains_key(IF_NONE_MATCH)
+}
+
 fn describe(headers: &mut HeaderMap, export: &ExportFile, order: Order, epoch: u64) {
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(order.format.media_type()));
     let tag = export.tag();
@@ -159,5 +162,24 @@ fn describe(headers: &mut HeaderMap, export: &ExportFile, order: Order, epoch: u
         format!("attachment; filename=\"{}-{}.{}\"", order.contest, order.region, order.format.ending());
     for (header, text) in [(CONTENT_DISPOSITION, name), (ETAG, tag)] {
         headers.extend(HeaderValue::from_str(&text).ok().map(|value| (header, value)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_direct_unconditional_get_takes_a_growing_file() {
+        let none = HeaderMap::new();
+        for protocol in [Version::HTTP_11, Version::HTTP_2] {
+            assert!(takes_growing_file(&Method::GET, protocol, &none));
+        }
+        assert!(!takes_growing_file(&Method::HEAD, Version::HTTP_11, &none));
+        assert!(!takes_growing_file(&Method::GET, Version::HTTP_10, &none));
+        for name in ["If-None-Match", "X-Forwarded-For", "Forwarded", "Via"] {
+            let headers = HeaderMap::from_iter([(name.parse().unwrap(), HeaderValue::from_static("x"))]);
+            assert!(!takes_growing_file(&Method::GET, Version::HTTP_11, &headers), "{name}");
+        }
     }
 }
