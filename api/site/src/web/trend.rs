@@ -23,6 +23,8 @@ const WHOLE: i64 = 10_000;
 /// Possible distances between grid lines, in hundredths of a percent.
 const GRID_STEPS: [i64; 7] = [50, 100, 200, 500, 1_000, 2_500, 5_000];
 const GRID_LINES_MAX: i64 = 6;
+/// The height of a line's label, in chart coordinates.
+const LABEL_HEIGHT: i64 = 550;
 const TICKS_MAX: u64 = 4;
 /// The publisher does not cache this page, so readers poll it less often than the others.
 const POLL_MS_MIN: u32 = 60_000;
@@ -54,6 +56,8 @@ struct Line {
     /// Distance from the top of the chart to the line's last point.
     end: String,
     label: String,
+    /// Like `end`, but moved clear of the other labels.
+    label_place: String,
     /// The contender's colour. `None` for the lines that show the lead or the counting progress.
     color: Option<String>,
 }
@@ -169,6 +173,22 @@ fn length(place: i64) -> String {
     format!("{}.{:02}%", place / 100, place % 100)
 }
 
+/// Moves labels apart that would overlap, as in a close race. They keep their order, and none falls below the chart.
+fn spread(mut places: Vec<i64>) -> Vec<i64> {
+    let mut from_top: Vec<&mut i64> = places.iter_mut().collect();
+    from_top.sort();
+    let (mut least, mut most) = (0, WHOLE);
+    for place in &mut from_top {
+        **place = least.max(**place);
+        least = **place + LABEL_HEIGHT;
+    }
+    for place in from_top.into_iter().rev() {
+        *place = most.min(*place);
+        most = *place - LABEL_HEIGHT;
+    }
+    places
+}
+
 /// Draws a chart of values over time, one line per element of `lines`. Values are in hundredths of a percent. The value
 /// axis always includes zero.
 fn chart(heading: String, points: &[Point], lines: Vec<(Option<&Contender>, Vec<i64>)>) -> Chart {
@@ -187,18 +207,27 @@ fn chart(heading: String, points: &[Point], lines: Vec<(Option<&Contender>, Vec<
     };
     let grid = (lowest..=highest).map(|steps| steps * step).map(|value| (length(y(value)), label(value)));
     let point = |(x, value): (&i64, &i64)| format!("{x},{}", y(*value));
-    let line = |(of, values): (Option<&Contender>, Vec<i64>)| Line {
+    let end = |values: &[i64]| y(values.last().copied().unwrap_or(0));
+    let label_places = spread(lines.iter().map(|(_, values)| end(values)).collect());
+    let line = |((of, values), label_place): ((Option<&Contender>, Vec<i64>), i64)| Line {
         points: xs.iter().zip(&values).map(point).collect::<Vec<_>>().join(" "),
-        end: length(y(values.last().copied().unwrap_or(0))),
+        end: length(end(&values)),
+        label_place: length(label_place),
         label: of.map(|contender| contender.number.clone()).unwrap_or_default(),
         color: of.map(|contender| contender.color.clone()),
     };
-    Chart { heading, grid: grid.collect(), lines: lines.into_iter().map(line).collect() }
+    Chart { heading, grid: grid.collect(), lines: lines.into_iter().zip(label_places).map(line).collect() }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn labels_of_a_close_race_do_not_overlap() {
+        assert_eq!(spread(vec![1_685, 1_750, 1_560, 7_000]), [2_110, 2_660, 1_560, 7_000]);
+        assert_eq!(spread(vec![10_000, 9_900, 10_000]), [9_450, 8_900, 10_000]);
+    }
 
     #[test]
     fn chart_axis_spans_zero_when_the_lead_changes() {
