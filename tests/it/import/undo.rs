@@ -175,11 +175,15 @@ async fn undo_restores_corrected_forms_and_lets_officers_report_again() {
 async fn undo_leaves_the_rows_that_the_right_file_has_too() {
     let (cluster, stations) = (small_cluster().await, stations());
     let wrong = import(&cluster, &table(&stations[..3], |_| [70, 70, 30]), &[]).await;
-    import(&cluster, &table(&stations[..2], |_| [70, 70, 30]), &[]).await;
+    let right = import(&cluster, &table(&stations[..2], |_| [70, 70, 30]), &[]).await;
     let before = [current(&cluster, &stations[0]).await, current(&cluster, &stations[1]).await];
     let summary = undo(&cluster, &wrong, &[]).await.json();
     assert_eq!(counts(&summary), [3, 0, 1, 0]);
     assert_eq!([current(&cluster, &stations[0]).await, current(&cluster, &stations[1]).await], before);
+    let words = cluster.rakit(&["import", "undo", &wrong, "--dry-run"]).await.expect_code(0).stdout;
+    assert!(words.starts_with(&format!("2 of the forms: import {right} brought")), "{words}");
+    assert_eq!(counts(&undo(&cluster, &right, &[]).await.expect_code(0).json()), [0; 4]);
+    assert_eq!(counts(&undo(&cluster, &wrong, &[]).await.json()), [3, 0, 2, 1]);
     fsck(&cluster).await;
 }
 

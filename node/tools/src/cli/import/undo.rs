@@ -1,5 +1,6 @@
 //! `rakit import undo`.
 
+use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::time::Duration;
 
@@ -66,7 +67,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     let bar = progress(None);
     let result = undo.run(&mut summary, &bar).await;
     bar.finish_and_clear();
-    if summary.forms > 0 {
+    if summary.forms > 0 || result.is_ok() {
         let mut value = json!(summary);
         value["import"] = json!(import.to_string());
         value["seconds"] = json!(begun.elapsed().as_secs_f64());
@@ -92,12 +93,30 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
 
 fn words(summary: &UndoSummary, dry_run: bool) -> String {
     let UndoSummary { forms, restored, removed, undone_before, left } = summary;
-    let mut lines: Vec<String> =
-        left.iter().map(|form| format!("{} {}: {}", form.station, form.contest, cause(form))).collect();
+    let (mut lines, mut confirmed) = (Vec::new(), BTreeMap::<_, u64>::new());
+    for form in left {
+        // A file that came again confirms all its forms, so these get one line together.
+        if form.status == UndoStatus::Confirmed {
+            *confirmed.entry(cause(form)).or_default() += 1;
+        } else {
+            lines.push(format!("{} {}: {}", form.station, form.contest, cause(form)));
+        }
+    }
+    lines.extend(
+        confirmed
+            .iter()
+            .map(|(cause, count)| text!("{count} formulir: {cause}", "{count} of the forms: {cause}")),
+    );
+    lines.extend((*forms == 0).then(|| {
+        text!(
+            "impor ini hanya membawa angka yang sudah tersimpan; sesudah dibatalkan, ia tidak menghalangi pembatalan impor sebelumnya",
+            "this import only brought numbers that were stored; once undone, it does not block the undo of an earlier import"
+        )
+    }));
     let left = left.len();
     lines.push(text!(
-        "formulir dari impor ini: {forms}\nkembali seperti sebelumnya: {restored}\nTPS kembali tanpa formulir: {removed}\nsudah dibatalkan sebelumnya: {undone_before}\ndibiarkan: {left}",
-        "forms of this import: {forms}\nas they were before: {restored}\nstations without a form again: {removed}\nundone earlier: {undone_before}\nleft alone: {left}"
+        "formulir dari impor ini: {forms}\nkoreksi yang dibatalkan: {restored}\nTPS kembali tanpa formulir: {removed}\nsudah dibatalkan sebelumnya: {undone_before}\ndibiarkan: {left}",
+        "forms of this import: {forms}\ncorrections taken back: {restored}\nstations without a form again: {removed}\nundone earlier: {undone_before}\nleft alone: {left}"
     ));
     lines.extend(dry_run.then(|| text!("uji coba: tidak ada yang disimpan", "dry run: nothing was stored")));
     lines.join("\n")
