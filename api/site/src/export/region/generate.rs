@@ -41,13 +41,13 @@ pub(super) type Outcome = Result<Arc<ExportFile>, Failure>;
 pub struct ExportSlot {
     /// The total size of all export files.
     pub(super) disk_usage: Arc<AtomicU64>,
-    pub(super) begun: oneshot::Sender<Arc<ExportFile>>,
+    pub(super) file_sender: oneshot::Sender<Arc<ExportFile>>,
 }
 
 impl ExportSlot {
     pub(super) fn begin(self, content: Box<dyn ScratchFile>, moment: Moment) -> FileWriter {
         let writer = FileWriter::new(content, moment, self.disk_usage);
-        drop(self.begun.send(Arc::clone(&writer.file)));
+        drop(self.file_sender.send(Arc::clone(&writer.file)));
         writer
     }
 }
@@ -103,21 +103,18 @@ pub async fn make(ports: Ports, order: Order, slot: ExportSlot) -> Outcome {
     let source = run_blocking(move || source(&ports, order)).await??;
     let Source { view, standing } = &source;
     let moment = Moment { version: standing.version(), index: view.index(), confirmed: view.confirmed() };
-    let mut chunks = run_blocking(move || Chunks::of(source, order)).await?.map_err(failed)?;
+    let chunks = run_blocking(move || Chunks::of(source, order)).await?.map_err(failed)?;
     let mut writer = slot.begin(content, moment);
-    loop {
-        let (back, chunk) = run_blocking(move || {
-            let chunk = chunks.next();
-            (chunks, chunk)
-        })
-        .await?;
-        chunks = back;
+    let begin_next = |mut chunks: Chunks| tokio::task::spawn_blocking(move || (chunks.next(), chunks));
+    // The next chunk is generated while this one is written.
+    let mut next = Some(begin_next(chunks));
+    while let Some(task) = next {
+        let (chunk, chunks) = task.await.map_err(failed)?;
         let (bytes, last) = chunk.map_err(failed)?;
+        next = (!last).then(|| begin_next(chunks));
         if !bytes.is_empty() {
             writer.write(bytes.into()).await.map_err(|error| disk_failure(&error))?;
         }
-        if last {
-            return Ok(writer.finish());
-        }
     }
+    Ok(writer.finish())
 }

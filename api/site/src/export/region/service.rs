@@ -265,7 +265,8 @@ impl Exports {
                 return Err(Failure::Overloaded);
             }
             let (sender, file) = oneshot::channel();
-            Ok(self.spawn(begin(ExportSlot { disk_usage: Arc::clone(&self.bytes), begun: sender })?, file))
+            Ok(self
+                .spawn(begin(ExportSlot { disk_usage: Arc::clone(&self.bytes), file_sender: sender })?, file))
         });
         cache.entries.push(entry);
         lookup

@@ -1,9 +1,10 @@
 //! Writes a region's stations as a file, in chunks.
 //!
-//! The chunks concatenate to the file, and only one is in memory at a time. A second thread reads the stations of the next.
+//! The chunks concatenate to the file, and only a few are in memory at a time. A second thread reads the stations ahead.
 
 use std::io::{self, Write as _};
 use std::sync::Arc;
+use std::sync::mpsc::{Receiver, sync_channel};
 use std::thread;
 
 use api_contract::dto::form::Form;
@@ -36,10 +37,15 @@ pub(super) enum Kind {
     Xlsx(Columns),
 }
 
+/// The number of batches that may wait for their turn.
+const BATCHES_AHEAD: usize = 2;
+
+/// The areas of one chunk, and whether they are the last.
+type Batch = Result<(Vec<Area>, bool), ReadError>;
+
 pub(super) struct StationsWriter {
-    areas: Areas,
-    /// The areas of the next chunk; `None` before the first.
-    ahead: Option<Vec<Area>>,
+    batches: Receiver<Batch>,
+    has_begun: bool,
     rows: Rows,
     packed: Option<GzEncoder<Vec<u8>>>,
 }
@@ -108,40 +114,46 @@ impl StationsWriter {
             rehearsal,
             notices: notice_columns(standing, kind),
         };
-        Ok(Self { areas, ahead: None, rows, packed })
+        Ok(Self { batches: read_ahead(areas)?, has_begun: false, rows, packed })
     }
 
     /// The next chunk, and whether it is the last.
     pub(super) fn chunk(&mut self) -> Result<(Vec<u8>, bool), ExportError> {
-        let Self { areas, ahead, rows, packed } = self;
+        let Self { batches, has_begun, rows, packed } = self;
         let mut plain = Vec::new();
-        let batch = if let Some(batch) = ahead.take() {
-            batch
-        } else {
+        if !std::mem::replace(has_begun, true) {
             rows.begin(&mut plain)?;
-            areas.batch()?
-        };
-        let ended = areas.has_ended();
-        thread::scope(|scope| {
-            // The thread inherits this one's low priority.
-            let reader = (!ended).then(|| thread::Builder::new().spawn_scoped(scope, || areas.batch()));
-            batch.into_iter().try_for_each(|area| rows.area(&area, &mut plain))?;
+        }
+        let (batch, ended) = batches.recv().map_err(|_| failed("reading panicked"))??;
+        batch.into_iter().try_for_each(|area| rows.area(&area, &mut plain))?;
+        if ended {
+            rows.end(&mut plain)?;
+        }
+        if let Some(packed) = packed {
+            packed.write_all(&plain).map_err(failed)?;
             if ended {
-                rows.end(&mut plain)?;
+                packed.try_finish().map_err(failed)?;
             }
-            if let Some(packed) = packed {
-                packed.write_all(&plain).map_err(failed)?;
-                if ended {
-                    packed.try_finish().map_err(failed)?;
-                }
-                plain = std::mem::take(packed.get_mut());
-            }
-            if let Some(reader) = reader {
-                *ahead = Some(reader.map_err(failed)?.join().map_err(|_| failed("reading panicked"))??);
-            }
-            Ok((plain, ended))
-        })
+            plain = std::mem::take(packed.get_mut());
+        }
+        Ok((plain, ended))
     }
+}
+
+/// Reads the areas on a thread that inherits this one's low priority. It ends when the receiver is dropped.
+fn read_ahead(mut areas: Areas) -> Result<Receiver<Batch>, ExportError> {
+    let (sender, receiver) = sync_channel(BATCHES_AHEAD);
+    let read = move || {
+        loop {
+            let batch = areas.batch().map(|batch| (batch, areas.has_ended()));
+            let has_more = matches!(batch, Ok((_, false)));
+            if sender.send(batch).is_err() || !has_more {
+                return;
+            }
+        }
+    };
+    thread::Builder::new().spawn(read).map_err(failed)?;
+    Ok(receiver)
 }
 
 impl Rows {
