@@ -9,6 +9,7 @@ use node_client::table_file::TableFile;
 use node_setup::failure::Failure;
 use node_setup::text;
 use table::{Fault, Row};
+use tally::region::StationCode;
 
 #[derive(Clone, Copy, Default)]
 struct Size {
@@ -52,12 +53,12 @@ impl Groups {
         self.sizes.is_empty()
     }
 
-    /// Yields the rows of each group. `open` starts a pass over the rows that were counted.
+    /// Yields the station and the rows of each group. `open` starts a pass over the rows that were counted.
     pub(super) fn gather<'g, R: Iterator<Item = Result<(u64, Row), Fault>>>(
         &'g self,
         file: &'g TableFile,
         open: impl Fn() -> Result<R, Failure>,
-    ) -> impl Iterator<Item = Result<Vec<Row>, Failure>> {
+    ) -> impl Iterator<Item = Result<(Option<StationCode>, Vec<Row>), Failure>> {
         let mut pass =
             Pass { groups: self, due: None, later: BTreeMap::new(), waiting: BTreeMap::new(), bytes: 0 };
         let mut rows = None;
@@ -68,7 +69,7 @@ impl Groups {
             };
             if let Some((group, row)) = current.next().transpose().map_err(|fault| file.failure(&fault))? {
                 if let Some(complete) = pass.take(group, row) {
-                    return Ok(Some(complete));
+                    return Ok(Some((StationCode::new(group), complete)));
                 }
             } else if pass.restart().map_err(|fault| file.failure(&fault))? {
                 rows = None;

@@ -9,6 +9,7 @@ mod groups;
 mod layout;
 pub(super) mod marks;
 mod numbering;
+mod order;
 mod places;
 mod strays;
 mod unread;
@@ -28,6 +29,7 @@ pub use layout::Layout;
 use layout::Selection;
 pub use marks::Origin;
 pub use numbering::Numbering;
+use order::Jumps;
 pub use places::{PlaceReport, with_place_columns};
 use strays::Strays;
 use unread::UnreadColumns;
@@ -35,6 +37,7 @@ use unread::UnreadColumns;
 use crate::places::register::CodedPlaces;
 
 /// Memory for the rows of stations whose last row has not been read yet. A file that needs more is read several times.
+/// As much again serves for sorting a scattered file.
 const WAITING_BYTES_MAX: usize = 128 << 20;
 
 /// The forms of a file, before any is sent.
@@ -67,6 +70,8 @@ pub struct Feed<'f> {
     /// Known if each station has one well-formed row, as in most files. Other files need another pass.
     pub(crate) survey: Option<Survey>,
     groups: Groups,
+    /// The memory for sorting the stations; 0 if the file keeps its order.
+    sorting_bytes_max: usize,
     strays: Strays,
     /// The stations of a table that has a row for each box.
     stations: BTreeSet<StationCode>,
@@ -87,12 +92,13 @@ impl<'f> Feed<'f> {
         layout.check_parts(table.header()).map_err(failure)?;
         let mut unread = UnreadColumns::of(table.header(), layout);
         let (mut origin, mut strays) = (Origin::of(file, &layout.contest), Strays::default());
-        let mut groups = Groups::new(bytes_max);
+        let (mut groups, mut jumps) = (Groups::new(bytes_max), Jumps::default());
         let mut stations = BTreeSet::new();
         let mut survey = layout.keyed.is_none().then(Survey::default);
         for row in rows(file, layout)? {
             let (group, row) = row.map_err(failure)?;
             groups.count(group, &row).map_err(failure)?;
+            jumps.note(StationCode::new(group));
             origin.note(&row, &layout.contest);
             unread.note(layout, &row);
             let reader = Reader { layout, strays: &strays };
@@ -111,7 +117,8 @@ impl<'f> Feed<'f> {
             }
             warnings.push(format!("{}: {}", file.name, localised(&fault.message())));
         }
-        Ok(Self { file, layout, origin, warnings, survey, groups, strays, stations })
+        let sorting_bytes_max = if jumps.is_scattered() { bytes_max } else { 0 };
+        Ok(Self { file, layout, origin, warnings, survey, groups, sorting_bytes_max, strays, stations })
     }
 
     /// Stops a file that has names beside its codes, if they disagree in the cluster's register.
@@ -142,10 +149,12 @@ impl<'f> Feed<'f> {
         Ok(())
     }
 
-    /// The forms, in the order of their last rows. The iterator must not be used after an error.
+    /// The forms, in the order of their last rows, unless the file is scattered. The iterator must not be used after an error.
     pub fn entries(&self) -> impl Iterator<Item = Result<Entry, Failure>> {
         let reader = Reader { layout: self.layout, strays: &self.strays };
         let stations = self.groups.gather(self.file, || rows(self.file, self.layout));
+        let stations =
+            order::sorted(stations, self.sorting_bytes_max, |rows| rows.iter().map(Row::bytes).sum());
         stations.flat_map(move |rows| match rows {
             Ok(rows) => reader.entries(rows).into_iter().map(Ok).collect(),
             Err(failure) => vec![Err(failure)],

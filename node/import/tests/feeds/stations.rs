@@ -24,6 +24,18 @@ fn file_that_exceeds_the_memory_limit_is_read_in_several_passes() {
 }
 
 #[test]
+fn scattered_file_gives_each_form_once_in_the_order_of_stations() {
+    let code = |row: u32| format!("3171{:02}1001{:03}", 1 + row % 10, 1 + row / 10);
+    let rows: Vec<String> = (0..3_000).map(|row| format!("{},{row},2,3", code(row))).collect();
+    let read = contents(&format!("kode_tps,suara_p1,suara_p2,suara_p3\n{}", rows.join("\n")), "").unwrap();
+    let station =
+        |content: &Content| if let Content::Form(station, _) = content { Some(*station) } else { None };
+    assert!(read.iter().map(station).is_sorted());
+    let expected = (0..3_000).map(|row| (code(row).parse().unwrap(), vec![row, 2, 3])).collect();
+    assert_eq!(votes_of(read), expected);
+}
+
+#[test]
 fn merged_cells_of_the_station_stop_the_file() {
     for rows in ["3171011001001,1,30\n,2,150\n,3,20", "3171011001001,1,30\n,2,30"] {
         let message = contents(&format!("kode_tps,calon,suara\n{rows}\n"), LONG).unwrap_err();
