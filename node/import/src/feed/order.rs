@@ -14,7 +14,7 @@ const RUN_ROWS_MIN: u64 = 8;
 #[derive(Default)]
 pub(super) struct Jumps {
     rows: u64,
-    jumps: u64,
+    count: u64,
     district: Option<RegionCode>,
 }
 
@@ -22,12 +22,12 @@ impl Jumps {
     pub(super) fn note(&mut self, station: Option<StationCode>) {
         let district = station.and_then(|station| station.village().parent());
         self.rows = self.rows.saturating_add(1);
-        self.jumps = self.jumps.saturating_add((district != self.district).into());
+        self.count = self.count.saturating_add((district != self.district).into());
         self.district = district;
     }
 
     pub(super) const fn is_scattered(&self) -> bool {
-        self.jumps >= JUMPS_MIN && self.jumps.saturating_mul(RUN_ROWS_MIN) > self.rows
+        self.count >= JUMPS_MIN && self.count.saturating_mul(RUN_ROWS_MIN) > self.rows
     }
 }
 
