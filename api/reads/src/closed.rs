@@ -14,9 +14,10 @@ use tally::log::LogState;
 use tally::query::{RowVisitor, StateQueries};
 use tally::region::RegionCode;
 use tally::row::{Change, Row, RowKey};
+use tally::shares::Shares;
 use transparency::totals::SignedTotals;
 
-use crate::ports::{ConfirmationTime, ReadError, ShareCache, StateView};
+use crate::ports::{ConfirmationTime, ReadError, StateView};
 
 /// The closed contests of a region that have a form anywhere, sorted by identifier.
 pub fn with_forms(view: &dyn StateView, region: RegionCode) -> Result<Vec<&Arc<Contest>>, ReadError> {
@@ -133,6 +134,10 @@ impl StateQueries for ClosedView<'_> {
         self.current.log()
     }
 
+    fn shares(&self, contest: &ContestId, region: RegionCode) -> Result<Shares, ReadError> {
+        self.current.shares(contest, region)
+    }
+
     fn missing_event(&self, change: Change) -> ReadError {
         self.current.missing_event(change)
     }
@@ -157,10 +162,6 @@ impl StateView for ClosedView<'_> {
 
     fn public_url(&self) -> &str {
         self.current.public_url()
-    }
-
-    fn share_cache(&self) -> &ShareCache {
-        self.current.share_cache()
     }
 
     fn signed_totals(&self) -> Option<Arc<SignedTotals>> {

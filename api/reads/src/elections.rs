@@ -12,6 +12,7 @@ use tally::contest::Contest;
 use tally::election::{Constituency, Coverage, Election};
 use tally::ids::ContestId;
 use tally::region::{Region, RegionCode, StationCode};
+use tally::shares::Shares;
 use tally::station::Tally;
 
 use crate::ports::{ReadError, StateView};
@@ -107,6 +108,16 @@ pub fn aggregate(
         Some(election) => election.aggregate(region, |contest| view.aggregate(contest, region)),
         None => view.aggregate(id, region),
     }
+}
+
+/// The shares of a region in a contest or an election.
+pub(crate) fn shares(view: &dyn StateView, id: &ContestId, region: RegionCode) -> Result<Shares, ReadError> {
+    let Some(election) = view.catalog().election(id) else { return view.shares(id, region) };
+    let mut shares = Shares::default();
+    for part in election.constituencies_in(region) {
+        shares.add(view.shares(&part.contest.id, region)?);
+    }
+    Ok(shares)
 }
 
 /// The current forms of a region, by station. If `id` identifies an election, each form's votes are summed by party, and the

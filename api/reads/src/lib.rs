@@ -31,7 +31,6 @@ pub mod results;
 pub mod sandbox;
 pub mod search;
 pub mod seats;
-mod shares;
 pub mod sirekap;
 pub mod slots;
 pub mod standing;

@@ -20,7 +20,7 @@ use tally::state::{Contests, RowError, State};
 use tally::work::ITEM_WORK_MAX;
 use tally::{DecideError, ItemPosition};
 
-use crate::ports::{ConfirmationTime, ReadError, ShareCache, StateView};
+use crate::ports::{ConfirmationTime, ReadError, StateView};
 
 /// Once a sandbox has done this much work, it refuses further commands. That bounds its memory.
 const WORK_MAX: u64 = ITEM_WORK_MAX;
@@ -204,9 +204,5 @@ impl StateView for Sandbox {
 
     fn public_url(&self) -> &str {
         self.view.public_url()
-    }
-
-    fn share_cache(&self) -> &ShareCache {
-        self.view.share_cache()
     }
 }

@@ -16,8 +16,8 @@ use std::sync::{Arc, OnceLock};
 
 use api_contract::dto::rollout::Rollout;
 use api_reads::ports::{
-    Commands, Consistency, DerivedFiles, DirtyPages, Freshness, Queries, ReadError, ReadOptions, ShareCache,
-    StateView, SubmitError,
+    Commands, Consistency, DerivedFiles, DirtyPages, Freshness, Queries, ReadError, ReadOptions, StateView,
+    SubmitError,
 };
 use api_site::publisher::Publisher;
 use arc_swap::ArcSwapOption;
@@ -69,7 +69,6 @@ pub struct Gateway {
     takes_uploads: bool,
     attachments: Arc<AttachmentStore>,
     signer: Arc<Signer>,
-    shares: Arc<ShareCache>,
     maps_leaders: bool,
     /// Whether the cluster's name marks it as a demo. Cached once the cluster is founded, as the name never changes.
     is_demo: Arc<OnceLock<bool>>,
@@ -86,7 +85,6 @@ impl Gateway {
         let takes_uploads = !cluster.settings().edge && settings.attachments.upload_url.is_empty();
         Self {
             signer: Arc::new(Signer::new(cluster.clone(), &settings.node.data)),
-            shares: Arc::default(),
             cluster,
             stopping: Arc::default(),
             publisher: Arc::default(),

@@ -2,14 +2,16 @@
 
 use std::sync::Arc;
 
-use api_reads::ports::{ConfirmationTime, ReadError, ShareCache, StateView};
+use api_reads::ports::{ConfirmationTime, ReadError, StateView};
 use cluster::Cluster;
 use store::{RocksEngine, StoreError, View};
 use tally::contest::Contest;
 use tally::election::Catalog;
 use tally::ids::ContestId;
 use tally::query::{RowVisitor, StateQueries};
+use tally::region::RegionCode;
 use tally::row::{Change, Row, RowKey};
+use tally::shares::Shares;
 use transparency::totals::SignedTotals;
 
 use super::Gateway;
@@ -22,14 +24,13 @@ pub(super) struct NodeView {
     public_url: Arc<str>,
     cluster: Cluster<RocksEngine>,
     signer: Arc<Signer>,
-    shares: Arc<ShareCache>,
     maps_leaders: bool,
 }
 
 impl NodeView {
     /// Takes a snapshot of the applied state. The time since the last leader contact is read before the snapshot is
     /// taken, so the snapshot is never staler than that time suggests.
-    pub(super) fn pin(Gateway { cluster, public_url, signer, shares, maps_leaders, .. }: &Gateway) -> Self {
+    pub(super) fn pin(Gateway { cluster, public_url, signer, maps_leaders, .. }: &Gateway) -> Self {
         let confirmed = ConfirmationTime::by(|| cluster.leader_age_ms());
         Self {
             view: cluster.view(),
@@ -37,7 +38,6 @@ impl NodeView {
             public_url: Arc::clone(public_url),
             cluster: cluster.clone(),
             signer: Arc::clone(signer),
-            shares: Arc::clone(shares),
             maps_leaders: *maps_leaders,
         }
     }
@@ -56,10 +56,6 @@ impl StateView for NodeView {
 
     fn public_url(&self) -> &str {
         &self.public_url
-    }
-
-    fn share_cache(&self) -> &ShareCache {
-        &self.shares
     }
 
     fn signed_totals(&self) -> Option<Arc<SignedTotals>> {
@@ -91,6 +87,10 @@ impl StateQueries for NodeView {
 
     fn rows(&self, first: &RowKey, last: &RowKey, visit: &mut RowVisitor<'_>) -> Result<(), ReadError> {
         self.view.rows(first, last, visit).map_err(|error| failed(&error))
+    }
+
+    fn shares(&self, contest: &ContestId, region: RegionCode) -> Result<Shares, ReadError> {
+        self.view.shares(contest, region).map_err(|error| failed(&error))
     }
 
     fn missing_event(&self, change: Change) -> ReadError {

@@ -123,8 +123,8 @@ pub trait Reader: Send + Sync {
         ranges.iter().try_for_each(|(lower, upper)| self.scan(lower, upper, Direction::Forward, &mut visit))
     }
 
-    /// Visits all rows from `lower` (included) to `upper` (excluded) in order, bypassing the caches. Used to verify
-    /// that the data on disk is readable.
+    /// Visits all rows from `lower` (included) to `upper` (excluded) in order, bypassing the caches. For a long range
+    /// that is read once, and to verify that the data on disk is readable.
     fn survey(&self, lower: &[u8], upper: &[u8], visit: Visit<'_>) -> Result<(), EngineError> {
         self.scan(lower, upper, Direction::Forward, visit)
     }

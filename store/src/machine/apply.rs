@@ -262,6 +262,7 @@ impl<E: Engine> Machine<E> {
             points,
             contests,
             catalog,
+            shares: round.shares(&view.state.shares),
         };
         self.publish(next, &round, rehearsal_changed || is_repaired);
         self.shared.entries_since_flush.fetch_add(units::to_u64(answers.len()), Ordering::AcqRel);

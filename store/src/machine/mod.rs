@@ -22,6 +22,7 @@ mod recent;
 mod round;
 mod rows;
 mod scrub;
+mod shares;
 mod snapshots;
 mod stations;
 mod verify;

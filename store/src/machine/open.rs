@@ -19,6 +19,7 @@ use super::buffer::Buffer;
 use super::hash::SumsPoint;
 use super::recent::RecentSums;
 use super::rows::{Lookup, between, read_row};
+use super::shares::ShareTable;
 use super::view::{FlushedState, StateSnapshot};
 use super::{AppliedPosition, Core, DirtyRegions, Machine, NewAttachments, Shared};
 use crate::attachments::AttachmentFiles;
@@ -132,7 +133,8 @@ fn core<E: Engine>(
     let buffer = Buffer::new(memory.buffer_bytes_max / BUFFER_BYTES_PER_KEY, xxh3_64(&identity.incarnation));
     let lookup = Arc::new(Lookup::new(memory));
     let applied = AppliedPosition::of(&applied);
-    let state = StateSnapshot { stored, buffer, sums, lookup, applied, points, contests, catalog };
+    let shares = ShareTable::default();
+    let state = StateSnapshot { stored, buffer, sums, lookup, applied, points, contests, catalog, shares };
     let recent = RecentSums::new(memory.recent_sums_bytes_max);
     Ok((Core { engine, directory, recent, failure: None }, Arc::new(state)))
 }

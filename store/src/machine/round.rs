@@ -11,6 +11,7 @@ use indexmap::map::Entry;
 use tally::election::Catalog;
 use tally::log::FeedPosition;
 use tally::row::{Change, Row, RowKey, RowMap, row_map};
+use tally::shares::Shares;
 use tally::state::{Contests, RowError, State};
 use tally::work::ROW_WORK;
 
@@ -19,6 +20,7 @@ use super::cache::Slot;
 use super::hash::{bucket_of, contribution_of};
 use super::recent::RecentSums;
 use super::rows::{Lookup, between, slot_of};
+use super::shares::{ShareTable, shares_of};
 use crate::engine::Engine;
 use crate::error::StoreError;
 use crate::read_ahead::AheadReader;
@@ -77,6 +79,8 @@ pub(super) struct Round<'a, E> {
     rows: RowMap<(Slot, Status)>,
     /// The old values of the changed rows that the contests or the catalog may depend on.
     pub(super) watched: Vec<(RowKey, Option<Arc<Row>>)>,
+    /// The position in `rows` of each changed form, and its old shares.
+    forms: Vec<(usize, Shares)>,
     has_contests: bool,
     /// Whether the current item is a `Command::OnForm`. That command always reads an existing event, change feed row,
     /// confirmation or request queue row before overwriting it. So any such row that it writes without a read is new, and the lookup of
@@ -102,6 +106,7 @@ impl<'a, E: Engine> Round<'a, E> {
             base,
             rows,
             watched: Vec::new(),
+            forms: Vec::new(),
             has_contests: false,
             is_form_step: false,
             written: 0,
@@ -124,6 +129,17 @@ impl<'a, E: Engine> Round<'a, E> {
             .iter()
             .filter(|(_, (_, status))| *status != Status::Read)
             .map(|(key, (slot, _))| (key, slot))
+    }
+
+    /// The shares after this round.
+    pub(super) fn shares(&self, before: &ShareTable) -> ShareTable {
+        let mut shares = before.clone();
+        for (position, old) in &self.forms {
+            if let Some((key, (slot, _))) = self.rows.get_index(*position) {
+                shares.change(key, *old, slot.row.as_deref());
+            }
+        }
+        shares
     }
 
     /// Returns the rows that changed since the last call, and updates the state checksums (`sums`) to match.
@@ -182,6 +198,9 @@ impl<E: Engine> State for Round<'_, E> {
         };
         if std::mem::replace(&mut held.get_mut().1, Status::Changed) == Status::Read {
             let key = held.key();
+            if matches!(key, RowKey::Tally(..)) {
+                self.forms.push((held.index(), shares_of(held.get().0.row.as_deref())));
+            }
             self.has_contests |= matches!(key, RowKey::Contest(_));
             // Keep the old value if the catalog depends on the row. A contest added in this round may also depend on
             // any region row and on its own sums, so those old values are needed too.

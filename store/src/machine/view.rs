@@ -8,11 +8,14 @@ use tally::contest::Contest;
 use tally::election::Catalog;
 use tally::ids::ContestId;
 use tally::query::{RowVisitor, StateQueries};
+use tally::region::RegionCode;
 use tally::row::{Change, Row, RowKey};
+use tally::shares::Shares;
 use tally::state::Contests;
 
 use super::buffer::{Buffer, BufferedReader};
 use super::rows::{Lookup, between, within};
+use super::shares::{KEPT_LEVEL, ShareTable};
 use super::{AppliedPosition, HashPoint, Points, StateSums};
 use crate::codec;
 use crate::engine::Engine;
@@ -39,6 +42,7 @@ pub(super) struct StateSnapshot<E: Engine> {
     pub(super) points: Points,
     pub(super) contests: Contests,
     pub(super) catalog: Catalog,
+    pub(super) shares: ShareTable,
 }
 
 impl<E: Engine> StateSnapshot<E> {
@@ -112,6 +116,13 @@ impl<E: Engine> StateQueries for View<E> {
         visit: &mut dyn FnMut(RowKey, Row),
     ) -> Result<(), StoreError> {
         within(&self.state.rows(), ranges, visit)
+    }
+
+    fn shares(&self, contest: &ContestId, region: RegionCode) -> Result<Shares, StoreError> {
+        if region.level() > KEPT_LEVEL {
+            return Shares::of_region(self, contest, region);
+        }
+        self.state.shares.read(&self.state.rows(), *contest, region)
     }
 
     fn missing_event(&self, Change { contest, station, event }: Change) -> StoreError {

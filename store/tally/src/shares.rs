@@ -4,7 +4,14 @@
 //! Invariant: a form adds to a share only if it has the numerator and a denominator above 0. So a region's share exceeds
 //! 100 % only if a single form's share does.
 
+use core::ops::ControlFlow;
+
 use crate::form::Form;
+use crate::ids::ContestId;
+use crate::query::StateQueries;
+use crate::region::RegionCode;
+use crate::row::{Row, RowKey};
+use crate::station::Tally;
 
 /// A number of the form that is summed besides the votes. A form may lack any of them.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -55,11 +62,6 @@ impl Ratio {
         self.shift(other, u64::strict_add);
     }
 
-    /// Subtracts a ratio that was added before. Saturates at zero, because the verifier reads an untrusted log.
-    pub fn remove(&mut self, other: Self) {
-        self.shift(other, u64::saturating_sub);
-    }
-
     fn shift(&mut self, other: Self, step: fn(u64, u64) -> u64) {
         self.forms = step(self.forms, other.forms);
         self.part = step(self.part, other.part);
@@ -95,6 +97,28 @@ impl Shares {
         }
     }
 
+    /// What a station's current form adds to its regions. A held form adds nothing.
+    pub fn of_tally(tally: &Tally) -> Self {
+        if tally.state.counted() { Self::of(&tally.form) } else { Self::default() }
+    }
+
+    /// Reads all forms of a region, and adds them up.
+    pub fn of_region<Q: StateQueries + ?Sized>(
+        state: &Q,
+        contest: &ContestId,
+        region: RegionCode,
+    ) -> Result<Self, Q::Error> {
+        let mut shares = Self::default();
+        let Some((first, last)) = region.station_range() else { return Ok(shares) };
+        state.rows(&RowKey::Tally(*contest, first), &RowKey::Tally(*contest, last), &mut |_, row| {
+            if let Row::Tally(tally) = row {
+                shares.add(Self::of_tally(&tally));
+            }
+            ControlFlow::Continue(())
+        })?;
+        Ok(shares)
+    }
+
     /// The number of forms that give this figure.
     pub fn forms(&self, kind: FigureKind) -> u64 {
         let mut counts = FigureKind::ALL.into_iter().zip(self.forms);
@@ -109,18 +133,32 @@ impl Shares {
     }
 
     pub fn add(&mut self, other: Self) {
-        self.shift(other, Ratio::add, u32::strict_add);
+        self.shift(other, u64::strict_add, u32::strict_add);
     }
 
     /// Subtracts `Shares` that were added before. Saturates at zero, because the verifier reads an untrusted log.
     pub fn remove(&mut self, other: Self) {
-        self.shift(other, Ratio::remove, u32::saturating_sub);
+        self.shift(other, u64::saturating_sub, u32::saturating_sub);
     }
 
-    fn shift(&mut self, other: Self, ratio: fn(&mut Ratio, Ratio), step: fn(u32, u32) -> u32) {
-        ratio(&mut self.turnout_by_voters, other.turnout_by_voters);
-        ratio(&mut self.turnout_by_votes, other.turnout_by_votes);
-        ratio(&mut self.invalid, other.invalid);
+    /// Adds shares or a difference of shares. The counts wrap, so that a difference can be negative.
+    #[must_use]
+    pub fn wrapping_add(mut self, other: Self) -> Self {
+        self.shift(other, u64::wrapping_add, u32::wrapping_add);
+        self
+    }
+
+    /// The difference, for [`Self::wrapping_add`].
+    #[must_use]
+    pub fn wrapping_sub(mut self, other: Self) -> Self {
+        self.shift(other, u64::wrapping_sub, u32::wrapping_sub);
+        self
+    }
+
+    fn shift(&mut self, other: Self, ratio: fn(u64, u64) -> u64, step: fn(u32, u32) -> u32) {
+        self.turnout_by_voters.shift(other.turnout_by_voters, ratio);
+        self.turnout_by_votes.shift(other.turnout_by_votes, ratio);
+        self.invalid.shift(other.invalid, ratio);
         for (forms, other) in self.forms.iter_mut().zip(other.forms) {
             *forms = step(*forms, other);
         }

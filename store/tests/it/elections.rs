@@ -163,7 +163,7 @@ fn catalog_update_fails_on_sum_underflow() {
 }
 
 /// A form that no rule holds: its voters are close to the register's, and it shares no photo with another.
-fn counted(votes: [u32; 3]) -> Submission {
+pub(crate) fn counted(votes: [u32; 3]) -> Submission {
     Submission { attachments: Vec::new(), ..submission(form(votes, 180)) }
 }
 

@@ -36,7 +36,7 @@ fn filled<D, E: Engine>((disk, (log, machine)): (D, (Log<E>, Machine<E>))) -> D 
 }
 
 /// Opens the state database of a closed directory.
-fn state<D: Disk>(disk: &D) -> D::Engine {
+pub(crate) fn state<D: Disk>(disk: &D) -> D::Engine {
     let current = disk.read("CURRENT").unwrap().unwrap();
     let directory = String::from_utf8(current.to_vec()).unwrap();
     disk.open(directory.split(' ').next().unwrap(), OpenMode::Open).unwrap()
@@ -52,7 +52,7 @@ fn findings(report: &Report, name: &str) -> String {
 }
 
 /// The first key-value pair whose key starts with the byte `family`.
-fn first<E: Engine>(engine: &E, family: u8) -> (Vec<u8>, Vec<u8>) {
+pub(crate) fn first<E: Engine>(engine: &E, family: u8) -> (Vec<u8>, Vec<u8>) {
     let mut found = None;
     let lower = [family];
     let upper = [family + 1];
@@ -74,7 +74,7 @@ fn after<D: Disk>(disk: &D, change: impl FnOnce(&D::Engine) -> Batch) -> Report 
     fsck_on(disk).unwrap()
 }
 
-fn put(key: Vec<u8>, value: Vec<u8>) -> Batch {
+pub(crate) fn put(key: Vec<u8>, value: Vec<u8>) -> Batch {
     let mut batch = Batch::new();
     batch.put(key, value);
     batch

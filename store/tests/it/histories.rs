@@ -20,9 +20,13 @@ const SCRIPT_BLOCKS: u32 = 48;
 /// The number of command kinds. Each form step, amendment and transparency log command counts as a separate kind.
 const COMMAND_KINDS: usize = 59;
 
-fn generate(level: u32, seed: u32) -> Vec<Proposal> {
+pub(crate) fn script(level: u32, seed: u32) -> Vec<u8> {
     let block = |number: u32| Sha256::digest([level, seed, number].map(u32::to_be_bytes).concat());
-    history(level, &(0..SCRIPT_BLOCKS).flat_map(block).collect::<Vec<u8>>())
+    (0..SCRIPT_BLOCKS).flat_map(block).collect()
+}
+
+fn generate(level: u32, seed: u32) -> Vec<Proposal> {
+    history(level, &script(level, seed))
 }
 
 fn kind_of(command: &Command) -> String {

@@ -22,5 +22,6 @@ mod log_database;
 mod machine;
 mod memory;
 mod segments;
+mod shares;
 mod snapshot;
 mod steps;

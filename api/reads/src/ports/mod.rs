@@ -8,7 +8,6 @@ mod backups;
 mod diagnostics;
 mod errors;
 mod freshness;
-mod share_cache;
 mod summary;
 mod view;
 
@@ -31,7 +30,6 @@ pub use backups::{Backups, FollowerReport, OfferedBackup};
 pub use diagnostics::Diagnostics;
 pub use errors::{OperationError, ReadError, SubmitError};
 pub use freshness::{ConfirmationTime, Freshness};
-pub use share_cache::ShareCache;
 pub use summary::{HealthCheck, Leadership, NodeSummary};
 pub use tally::query::{AuditPosition, ChangeEntry, ChangePage, ComplaintPosition, OpenComplaints};
 pub use view::StateView;

@@ -7,7 +7,6 @@ use transparency::totals::SignedTotals;
 
 use super::errors::ReadError;
 use super::freshness::ConfirmationTime;
-use super::share_cache::ShareCache;
 
 /// A consistent view of the state at one index. Calls are short reads of memory or local disk.
 pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {
@@ -16,8 +15,6 @@ pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {
     fn confirmed(&self) -> ConfirmationTime;
     /// This node's public URL without a trailing slash, for links in content that is read outside the site.
     fn public_url(&self) -> &str;
-    /// The cache that all views of this node share.
-    fn share_cache(&self) -> &ShareCache;
     /// The newest signed checkpoint of totals that this node has recomputed and verified. The node can serve its
     /// proofs.
     fn signed_totals(&self) -> Option<Arc<SignedTotals>> {

@@ -15,9 +15,9 @@ use tally::units;
 use super::count::Count;
 use super::outlet::Parts;
 use super::progress::Progress;
+use crate::elections;
 use crate::ports::{ReadError, StateView};
 use crate::walk::count_kinds;
-use crate::{elections, shares};
 
 /// A region, or a station of a village.
 #[derive(Clone, Debug)]
@@ -73,7 +73,7 @@ pub(super) fn count(
 ) -> Result<Count, ReadError> {
     let shares = match sums {
         _ if !parts.figures => None,
-        Some(sums) => Some(shares::read(view, &contest.id, region.code, sums)?),
+        Some(_) => Some(elections::shares(view, &contest.id, region.code)?),
         None => Some(Shares::default()),
     };
     Ok(Count {

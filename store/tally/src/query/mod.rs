@@ -29,6 +29,7 @@ use crate::organiser::{Organiser, Profile};
 use crate::region::{Region, RegionCode, StationCode};
 use crate::row::{Change, Ledger, NodeRelease, RequestRecord, Row, RowKey};
 use crate::seats::SeatPlan;
+use crate::shares::Shares;
 use crate::station::{Event, Station, Tally};
 
 /// Receives rows in key order until it returns `Break`.
@@ -232,6 +233,11 @@ pub trait StateQueries {
             (RowKey::Aggregate(_, below), Row::Aggregate(aggregate)) => Some((below, aggregate)),
             _ => None,
         })
+    }
+
+    /// The shares of a region. A store's first read of a contest may take seconds, so call it on a thread that may block.
+    fn shares(&self, contest: &ContestId, region: RegionCode) -> Result<Shares, Self::Error> {
+        Shares::of_region(self, contest, region)
     }
 
     /// Where attachments are stored.

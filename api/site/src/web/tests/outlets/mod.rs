@@ -39,13 +39,11 @@ pub(super) struct Case {
     expected: Expected,
 }
 
-/// Calls `check` at many moments of seeded histories. All views of a history share a cache, as on a node.
+/// Calls `check` at many moments of seeded histories.
 fn for_each_case(check: impl Fn(Case)) {
     let visit = |states: Vec<(Model, u64)>| {
-        let cache = Arc::default();
         for (turn, (model, index)) in states.into_iter().enumerate() {
-            let view = ModelView::new(model.rows().clone(), index, 0, "").with_cache(Arc::clone(&cache));
-            let view: Arc<dyn StateView> = Arc::new(view);
+            let view: Arc<dyn StateView> = Arc::new(ModelView::new(model.rows().clone(), index, 0, ""));
             // The two strides differ, so that the turns reach every pair of subject and region.
             let turn = turn + usize::try_from(index).unwrap();
             for (subject, place) in [(turn, turn / 7), (0, turn)] {
