@@ -129,7 +129,9 @@ impl Source {
         tag: Option<&str>,
         floor: u64,
     ) -> Result<Option<PageResponse>, Failure> {
-        let mut call = Call::new(Method::GET, address);
+        // The node then neither compresses nor caches the many pages of small regions.
+        let mut call =
+            Call::new(Method::GET, address).with_header("cache-control", "no-store").map_err(failure)?;
         if let Some(tag) = tag {
             call = call.with_header("if-none-match", tag).map_err(failure)?;
         }

@@ -1,4 +1,4 @@
-//! Coordinates rendering on a cache miss. Concurrent requests for the same page share one rendering.
+//! Coordinates rendering on a cache miss. Concurrent requests for a page that will be cached share one rendering.
 //!
 //! A page is not cached if a publisher round started while the page was being rendered. That round may have consumed
 //! the page's dirty mark, so the cached page would stay stale.
@@ -80,11 +80,12 @@ impl Demand {
     }
 
     /// Returns the page at `path`, and calls `render` if needed. A request that has to wait counts against the
-    /// per-address limit for `address`.
+    /// per-address limit for `address`. Other requests may wait for the same rendering only if it `is_shared`.
     pub(super) async fn get<F: Future<Output = RenderOutcome>>(
         &self,
         path: &str,
         address: IpAddr,
+        is_shared: bool,
         render: impl FnOnce() -> F,
     ) -> RenderOutcome {
         if let Some(known) = self.known(path) {
@@ -94,6 +95,9 @@ impl Demand {
             Ok(place) => place,
             Err(problem) => return RenderOutcome::Refused(problem),
         };
+        if !is_shared {
+            return render().await;
+        }
         let flight = Flight::join(self, path);
         flight.cell.get_or_init(render).await.clone()
     }

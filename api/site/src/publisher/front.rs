@@ -83,7 +83,9 @@ where
         Either::Right(Box::pin(async move {
             let for_people = matches!(source, Source::Html(_));
             let path = request.uri().path();
-            let demanded = publisher.demand.get(path, address, || render(&publisher, path, source)).await;
+            let is_kept = !(source.is_one_of_many() && is_single_use(request.headers()));
+            let rendering = || render(&publisher, path, source, is_kept);
+            let demanded = publisher.demand.get(path, address, is_kept, rendering).await;
             if matches!(demanded, RenderOutcome::Refused(_))
                 && !publisher.queries.withheld()
                 && let Some(response) = publisher.hit(&request, |_| true)
@@ -107,8 +109,15 @@ where
     }
 }
 
+/// Whether the client asks for a page that is neither cached (RFC 9111, section 5.2.1.5) nor compressed. A client that
+/// copies the whole site does so, and then evicts no reader's page.
+fn is_single_use(headers: &HeaderMap) -> bool {
+    let is_no_store = headers.get(header::CACHE_CONTROL).is_some_and(|value| value == "no-store");
+    is_no_store && !headers.contains_key(header::ACCEPT_ENCODING)
+}
+
 /// Renders a page after a cache miss, on a blocking thread.
-async fn render(publisher: &Arc<Publisher>, path: &str, source: Source) -> RenderOutcome {
+async fn render(publisher: &Arc<Publisher>, path: &str, source: Source, is_kept: bool) -> RenderOutcome {
     let Ok(permit) = Arc::clone(&publisher.demand.renderers).acquire_owned().await else {
         return RenderOutcome::Refused(Problem::new(Code::Overloaded));
     };
@@ -125,10 +134,14 @@ async fn render(publisher: &Arc<Publisher>, path: &str, source: Source) -> Rende
         // Before the first round, 0 would mean that no client has requested the page.
         let read = own.snapshot.load().round.max(1);
         let cached = rendered.map(|rendered| {
-            rendered.page.compress();
             Arc::new(CachedPage::new(source, rendered, conditions, Moment::of(&*view), read))
         });
-        own.demand.keep(&path, cached.as_ref(), round);
+        if let Some(cached) = cached.as_ref().filter(|_| is_kept) {
+            cached.page.compress();
+        }
+        if is_kept || cached.is_none() {
+            own.demand.keep(&path, cached.as_ref(), round);
+        }
         Ok::<_, ReadError>(cached)
     });
     match rendered.await {

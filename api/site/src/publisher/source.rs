@@ -10,7 +10,7 @@ use bytes::Bytes;
 use percent_encoding::percent_decode_str;
 use tally::contest::Contest;
 use tally::ids::ContestId;
-use tally::region::RegionCode;
+use tally::region::{Level, RegionCode};
 
 use crate::page::{Kind, Page};
 use crate::web::{self, Conditions, Subject, Target};
@@ -86,6 +86,13 @@ impl Source {
             )
             | Self::Sirekap(_) => false,
         }
+    }
+
+    /// Whether this is a page of a district, village or station. They are cheap, and too many to cache them all.
+    pub(super) fn is_one_of_many(self) -> bool {
+        let is_small = |region: RegionCode| region.level() >= Level::District;
+        matches!(self, Self::Html(Target::Station(_) | Target::Form(..)))
+            || matches!(self, Self::Html(Target::Region(_, region)) | Self::Json(_, region) if is_small(region))
     }
 
     /// Keeps only the fields of `conditions` that this page shows, so that a change to another field does not

@@ -135,6 +135,31 @@ async fn cached_results_are_byte_identical_to_the_route_response() {
 }
 
 #[tokio::test]
+async fn page_for_a_single_use_is_the_same_but_stays_out_of_the_cache() {
+    let (fixture, once) = (rendered(), ("cache-control", "no-store"));
+    let pages_after_round = || {
+        fixture.publisher.round().unwrap();
+        fixture.publisher.kept().0
+    };
+    let top_pages = pages_after_round();
+    let single = fixture.send("GET", "/ppwp/110101", &[once]).await;
+    assert_eq!((single.status, pages_after_round()), (StatusCode::OK, top_pages));
+
+    let packed = fixture.send("GET", "/ppwp/110101", &[once, ("accept-encoding", "gzip")]).await;
+    assert_eq!((packed.header("content-encoding"), pages_after_round()), ("gzip", top_pages + 1));
+    let hit = fixture.send("GET", "/ppwp/110101", &[once]).await;
+    assert_eq!((hit.text(), hit.header("etag")), (single.text(), single.header("etag")));
+    assert_eq!(fixture.publisher.hits(), 1);
+
+    fixture.send("GET", "/ppwp/1101", &[once]).await;
+    assert_eq!(
+        pages_after_round(),
+        top_pages + 2,
+        "no client can have a large page rendered again and again"
+    );
+}
+
+#[tokio::test]
 async fn compressed_responses_have_the_same_content_but_distinct_etags() {
     let fixture = rendered();
     let plain = fixture.get("/").await;
