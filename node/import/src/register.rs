@@ -8,7 +8,7 @@ use api_contract::dto::regions::{RegionChild, RegionPage};
 use api_contract::routes::OfficerCall;
 use api_loading::register::{Register, check_station_count};
 use api_loading::{Comparison, halves};
-use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use futures_util::{StreamExt as _, stream};
 use indicatif::ProgressBar;
 use node_client::client::{CallError, Client};
 use node_client::table_file::TableFile;
@@ -20,8 +20,8 @@ use tally::region::RegionCode;
 use super::rejects::{Reject, Rejects};
 use super::writer::{Pass, Writer, request};
 
-/// The requests of a dry run do not depend on each other. A node decides two at once.
-const DRY_RUNS_AT_ONCE: usize = 2;
+/// The number of requests in flight, if none depends on another. A node decides two dry runs at once.
+const REQUESTS_AT_ONCE: usize = 2;
 
 /// A function that adds one row to the register: [`Register::add_region`] or [`Register::add_station`].
 pub type RowReader = fn(&mut Register, &Row) -> Result<(), Fault>;
@@ -136,8 +136,17 @@ async fn send(
         }
         Ok::<_, CallError>(())
     };
-    let at_once = if writer.pass == Pass::Store { 1 } else { DRY_RUNS_AT_ONCE };
-    stream::iter(comparison.bodies()).map(send_whole).buffered(at_once).try_collect::<()>().await?;
+    // Later requests need the regions of earlier ones. A dry run brings its own.
+    let mut bodies = comparison.bodies().peekable();
+    while let Some(body) = bodies.next_if(|body| writer.pass == Pass::Store && !body.regions.is_empty()) {
+        send_whole(body).await?;
+    }
+    // After a failure, the request in flight is still awaited, so that the counts include it.
+    let has_failed = Cell::new(false);
+    let send_rest = async |body| send_whole(body).await.inspect_err(|_| has_failed.set(true));
+    let rest = stream::iter(bodies.take_while(|_| !has_failed.get()));
+    let results: Vec<_> = rest.map(send_rest).buffered(REQUESTS_AT_ONCE).collect().await;
+    results.into_iter().collect::<Result<(), _>>()?;
     // A refused request may have stored its first stations, which its halves then report as unchanged.
     if has_halved.get() {
         counts.into_inner().clone_from(&comparison.counts);

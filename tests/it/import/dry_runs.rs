@@ -300,6 +300,19 @@ async fn regions_that_add_stations_to_a_merged_village_are_refused_with_their_li
 }
 
 #[tokio::test]
+async fn regions_and_stations_of_many_requests_are_all_stored_and_counted() {
+    let cluster = Cluster::single_with_register().await;
+    // The villages fill more than one request, and their stations three more.
+    let mut text = "kode,nama,tps_maks\n310177,BARU,\n".to_owned();
+    for village in 1..=6_000 {
+        writeln!(text, "310177{village:04},BARU,3").unwrap();
+    }
+    let summary = super::load(&cluster, "regions", &text, &[]).await.expect_code(0).json();
+    assert_eq!(summary["created"], 24_001, "{summary}");
+    assert_eq!(super::read(&cluster, "regions/0").await["stations"], 18_240);
+}
+
+#[tokio::test]
 async fn callers_own_account_is_checked_first_and_stored_last() {
     let cluster = Cluster::single_with_register().await;
     let admin = cluster.admin(0).await;
