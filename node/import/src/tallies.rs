@@ -95,10 +95,13 @@ impl<'i> Import<'i> {
         loop {
             while !ended && failure.is_none() && batches.len() < plan.in_flight {
                 let mut batch = Vec::with_capacity(size);
+                let began = Instant::now();
                 match self.fill(&mut entries, sender, &mut batch, size) {
                     Ok(more) => ended = !more,
                     Err(error) => failure = Some(error),
                 }
+                // Reading and sorting the file is no wait for the cluster.
+                acknowledged += began.elapsed();
                 batches.push(sender.settle(batch));
             }
             // Even after a failure, wait for the batches in flight, so that the summary includes them.

@@ -1,33 +1,33 @@
-//! Sorts the stations of a long file whose rows jump about. Forms of neighbouring stations share their sums and their
+//! Sorts the stations of a long file that is not grouped by district. Forms of neighbouring stations share their sums and their
 //! blocks on disk, so the cluster stores them in much less time.
 //!
 //! Invariant: each group of rows is yielded once. Other files keep their order.
 
-use tally::region::{RegionCode, StationCode};
+use tally::region::StationCode;
 
 /// A file with fewer jumps is loaded quickly in any order.
 const JUMPS_MIN: u64 = 2_000;
-/// A file is scattered if it stays in a district for fewer rows than this, on average.
-const RUN_ROWS_MIN: u64 = 8;
+/// A file is scattered if it stays in a district for fewer stations than this, on average.
+const RUN_STATIONS_MIN: u64 = 8;
 
 /// Counts how often a file jumps to another district.
 #[derive(Default)]
 pub(super) struct Jumps {
-    rows: u64,
+    stations: u64,
     count: u64,
-    district: Option<RegionCode>,
+    last: Option<StationCode>,
 }
 
 impl Jumps {
     pub(super) fn note(&mut self, station: Option<StationCode>) {
-        let district = station.and_then(|station| station.village().parent());
-        self.rows = self.rows.saturating_add(1);
-        self.count = self.count.saturating_add((district != self.district).into());
-        self.district = district;
+        let district = |station: Option<StationCode>| station?.village().parent();
+        self.stations = self.stations.saturating_add((station != self.last).into());
+        self.count = self.count.saturating_add((district(station) != district(self.last)).into());
+        self.last = station;
     }
 
     pub(super) const fn is_scattered(&self) -> bool {
-        self.count >= JUMPS_MIN && self.count.saturating_mul(RUN_ROWS_MIN) > self.rows
+        self.count >= JUMPS_MIN && self.count.saturating_mul(RUN_STATIONS_MIN) > self.stations
     }
 }
 
@@ -80,12 +80,14 @@ mod tests {
 
     #[test]
     fn only_a_long_file_that_jumps_between_districts_is_scattered() {
-        let is_scattered = |rows: u64, run_rows: u64| {
+        let is_scattered = |stations: u64, run_stations: u64, rows_each: u64| {
             let mut jumps = Jumps::default();
-            (0..rows).for_each(|row| jumps.note(station(1 + row / run_rows % 2, 1)));
+            for number in (0..stations * rows_each).map(|row| row / rows_each) {
+                jumps.note(station(1 + number / run_stations % 2, 1 + number % 100));
+            }
             jumps.is_scattered()
         };
-        assert!(is_scattered(3_000, 1));
-        assert!(!is_scattered(1_500, 1) && !is_scattered(60_000, 20));
+        assert!(is_scattered(3_000, 1, 1) && is_scattered(3_000, 1, 30));
+        assert!(!is_scattered(1_500, 1, 1) && !is_scattered(60_000, 20, 1));
     }
 }
