@@ -7,7 +7,7 @@ use std::sync::Arc;
 use tally::contest::Contest;
 use tally::election::Catalog;
 use tally::ids::ContestId;
-use tally::query::{RowVisitor, StateQueries};
+use tally::query::{RowVisitor, StateQueries, count_shares};
 use tally::region::RegionCode;
 use tally::row::{Change, Row, RowKey};
 use tally::shares::Shares;
@@ -120,7 +120,7 @@ impl<E: Engine> StateQueries for View<E> {
 
     fn shares(&self, contest: &ContestId, region: RegionCode) -> Result<Shares, StoreError> {
         if region.level() > KEPT_LEVEL {
-            return Shares::of_region(self, contest, region);
+            return count_shares(self, contest, region);
         }
         self.state.shares.read(&self.state.rows(), *contest, region)
     }

@@ -4,13 +4,7 @@
 //! Invariant: a form adds to a share only if it has the numerator and a denominator above 0. So a region's share exceeds
 //! 100 % only if a single form's share does.
 
-use core::ops::ControlFlow;
-
 use crate::form::Form;
-use crate::ids::ContestId;
-use crate::query::StateQueries;
-use crate::region::RegionCode;
-use crate::row::{Row, RowKey};
 use crate::station::Tally;
 
 /// A number of the form that is summed besides the votes. A form may lack any of them.
@@ -100,23 +94,6 @@ impl Shares {
     /// What a station's current form adds to its regions. A held form adds nothing.
     pub fn of_tally(tally: &Tally) -> Self {
         if tally.state.counted() { Self::of(&tally.form) } else { Self::default() }
-    }
-
-    /// Reads all forms of a region, and adds them up.
-    pub fn of_region<Q: StateQueries + ?Sized>(
-        state: &Q,
-        contest: &ContestId,
-        region: RegionCode,
-    ) -> Result<Self, Q::Error> {
-        let mut shares = Self::default();
-        let Some((first, last)) = region.station_range() else { return Ok(shares) };
-        state.rows(&RowKey::Tally(*contest, first), &RowKey::Tally(*contest, last), &mut |_, row| {
-            if let Row::Tally(tally) = row {
-                shares.add(Self::of_tally(&tally));
-            }
-            ControlFlow::Continue(())
-        })?;
-        Ok(shares)
     }
 
     /// The number of forms that give this figure.

@@ -66,6 +66,23 @@ fn collect<Q: StateQueries + ?Sized, T>(
     Ok(found)
 }
 
+/// Reads all forms of a region, and adds up their shares.
+pub fn count_shares<Q: StateQueries + ?Sized>(
+    state: &Q,
+    contest: &ContestId,
+    region: RegionCode,
+) -> Result<Shares, Q::Error> {
+    let mut shares = Shares::default();
+    let Some((first, last)) = region.station_range() else { return Ok(shares) };
+    state.rows(&RowKey::Tally(*contest, first), &RowKey::Tally(*contest, last), &mut |_, row| {
+        if let Row::Tally(tally) = row {
+            shares.add(Shares::of_tally(&tally));
+        }
+        ControlFlow::Continue(())
+    })?;
+    Ok(shares)
+}
+
 /// At most `limit` of the ids in the keys that `key_of` builds, starting after a cursor.
 fn attachment_ids<Q: StateQueries + ?Sized>(
     state: &Q,
@@ -237,7 +254,7 @@ pub trait StateQueries {
 
     /// The shares of a region. A store's first read of a contest may take seconds, so call it on a thread that may block.
     fn shares(&self, contest: &ContestId, region: RegionCode) -> Result<Shares, Self::Error> {
-        Shares::of_region(self, contest, region)
+        count_shares(self, contest, region)
     }
 
     /// Where attachments are stored.
