@@ -115,15 +115,23 @@ impl ShareTable {
         let mut opening = Opening::default();
         let Some((first, last)) = RegionCode::NATION.station_range() else { return Ok(opening) };
         let [first, last] = [first, last].map(|station| keys::row(&RowKey::Tally(contest, station)));
+        let mut has_damaged_key = false;
         rows.survey(&first, &keys::after(last), &mut |key, value| {
-            if let Some(key @ RowKey::Tally(_, station)) = keys::parse_row(key) {
-                match codec::decode_row(&key, value) {
-                    Ok(row) => opening.shares.add(contest, station.village(), shares_of(Some(&row))),
-                    Err(_) => drop(opening.damaged.insert(station.village())),
-                }
+            let Some(key @ RowKey::Tally(_, station)) = keys::parse_row(key) else {
+                has_damaged_key = true;
+                return ControlFlow::Break(());
+            };
+            match codec::decode_row(&key, value) {
+                Ok(row) => opening.shares.add(contest, station.village(), shares_of(Some(&row))),
+                Err(_) => drop(opening.damaged.insert(station.village())),
             }
             ControlFlow::Continue(())
         })?;
+        // Such a key names no region, so none of the contest's shares can be trusted.
+        if has_damaged_key {
+            let what = format!("the key of a form of {contest}");
+            return Err(StoreError::Damaged { what, source: CodecError::Value("key") });
+        }
         for (district, change) in self.changes.within(contest, RegionCode::NATION) {
             opening.shares.add(contest, *district, Shares::default().wrapping_sub(*change));
         }

@@ -128,3 +128,20 @@ fn damaged_form_costs_only_its_own_regions_their_shares() {
     }
     assert_eq!(["12", "120101", "1101012002"].map(|code| forms(&view, code).unwrap()), [3; 3]);
 }
+
+#[test]
+fn form_with_a_damaged_key_is_not_left_out_silently() {
+    let (disk, (log, machine)) = founded();
+    apply(&machine, 5, &reports(STATIONS));
+    machine.flush().unwrap();
+    drop((log, machine));
+    let engine = state(&disk);
+    let (mut key, value) = first(&engine, FORM_KEYS);
+    key.push(0);
+    engine.write(&put(key, value)).unwrap();
+    engine.flush().unwrap();
+    drop(engine);
+
+    let (_log, machine) = open_on(&disk, None, Options::default()).unwrap();
+    assert!(matches!(forms(&machine.view(), "0"), Err(StoreError::Damaged { .. })));
+}
