@@ -55,10 +55,14 @@ fn order_paths(document: &mut Value) {
 fn share_parameters(document: &mut Value) {
     let paths = document["paths"].as_object_mut().into_iter().flat_map(Map::values_mut);
     let operations = paths.filter_map(Value::as_object_mut).flat_map(Map::values_mut);
-    let used: Vec<&mut Value> = operations
+    let mut used: Vec<&mut Value> = operations
         .filter_map(|operation| operation.get_mut("parameters")?.as_array_mut())
         .flatten()
         .collect();
+    for one in used.iter_mut().filter_map(|one| one.as_object_mut()) {
+        // A parameter is optional by default.
+        one.retain(|name, value| name != "required" || *value == true);
+    }
     let all: Vec<Value> = used.iter().map(|one| Value::clone(one)).collect();
     let mut shared = Map::new();
     for one in used {

@@ -57,6 +57,8 @@ pub struct Election {
     pub columns: Option<Vec<u8>>,
     /// Whether the list has every station; `None` judges that by its villages.
     pub is_whole: Option<bool>,
+    /// Whether officers send the short form; `None` changes nothing.
+    pub short_form: Option<bool>,
     pub difference: Difference,
     /// The public reason of a correction.
     pub reason: String,

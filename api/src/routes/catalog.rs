@@ -84,6 +84,7 @@ pub(super) async fn one(
         contest: Contest::of(&contest),
         election: elections::related(&*view, &contest.id).map(|election| election.kind().id.to_owned()),
         photos_max: ATTACHMENTS_MAX,
+        short_form: contest.status.short_form,
         retired: contest.status.retired,
         successor: contest.status.successor.map(|id| id.to_string()),
         coverage: contest

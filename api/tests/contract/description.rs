@@ -183,7 +183,7 @@ fn every_operation_has_description_and_example() {
         for parameter in operation["parameters"].as_array().into_iter().flatten() {
             let shared = parameter["$ref"].as_str().and_then(|reference| document.pointer(&reference[1..]));
             let parameter = shared.unwrap_or(parameter);
-            assert!(parameter["required"] == false || !parameter["example"].is_null(), "{id}: {parameter}");
+            assert!(parameter["required"] != true || !parameter["example"].is_null(), "{id}: {parameter}");
         }
         if route.body.is_some_and(|body| matches!(body.content, Content::Json(_))) {
             assert!(operation["requestBody"]["content"]["application/json"]["example"].is_object(), "{id}");

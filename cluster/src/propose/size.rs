@@ -48,6 +48,7 @@ fn work_share(command: &Command) -> usize {
             | Amendment::SetDisqualified { .. }
             | Amendment::SetCoverage { .. }
             | Amendment::SetLeftOut { .. }
+            | Amendment::SetShortForm { .. }
             | Amendment::DissolveRegion { .. }
             | Amendment::RestoreRegion(_)
             | Amendment::BeginRehearsal => 0,

@@ -51,6 +51,7 @@ pub fn flag(flag: &Flag, form: &Value) -> String {
         "R15" => Some("There are more votes than ballots"),
         "R16" => Some("The form's DPT differs from the voter list"),
         "R17" => Some("The numbers are too large for one station"),
+        "R29" => Some("The votes do not fit the station's voters in the register"),
         _ => None,
     };
     let Some(english) = english else { return format!("{}: {}", flag.rule, flag.message) };

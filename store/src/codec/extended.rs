@@ -71,8 +71,8 @@ pub(super) fn unseal_ledger(frame: &[u8]) -> Result<Ledger, CodecError> {
 }
 
 pub(super) fn seal_contest(row: &Contest) -> Vec<u8> {
-    let ContestStatus { closing, is_final, coverage, left_out, .. } = &row.status;
-    if *closing > 0 || *is_final || coverage.is_some() || !left_out.is_empty() {
+    let ContestStatus { closing, is_final, coverage, left_out, short_form, .. } = &row.status;
+    if *closing > 0 || *is_final || coverage.is_some() || !left_out.is_empty() || *short_form {
         return seal(Format::RowV5, &(ContestV1::of(row), ContestStatusV2::of(&row.status)));
     }
     let marks = Vec::<DisqualificationV1>::of(&row.status.disqualified);

@@ -68,11 +68,13 @@ pub enum Amendment {
     SetCoverage { contest: ContestId, coverage: Option<PartialCoverage> },
     /// Leaves a station out of one contest, or takes it in again.
     SetLeftOut { contest: ContestId, station: StationCode, left_out: bool },
+    /// Chooses whether officers send the short form or the whole one. Stored forms stay as they are.
+    SetShortForm { contest: ContestId, short_form: bool },
 }
 
 impl Amendment {
     pub const fn level_required(&self) -> u32 {
-        if matches!(self, Self::SetCoverage { .. } | Self::SetLeftOut { .. }) {
+        if matches!(self, Self::SetCoverage { .. } | Self::SetLeftOut { .. } | Self::SetShortForm { .. }) {
             PHASES_LEVEL
         } else if matches!(self, Self::SetDisqualified { .. }) {
             DISQUALIFICATION_LEVEL

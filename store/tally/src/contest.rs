@@ -81,6 +81,8 @@ pub struct ContestStatus {
     pub coverage: Option<PartialCoverage>,
     /// The stations in the contest's regions that take no part in it, in order.
     pub left_out: Vec<StationCode>,
+    /// Whether officers send only the votes and the invalid votes.
+    pub short_form: bool,
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -51,6 +51,9 @@ pub const LARGE_CHANGE: RuleId = RuleId(27);
 /// R28: the form came before the polls closed.
 pub(crate) const COUNTED_EARLY: RuleId = RuleId(28);
 
+/// R29: the form's votes do not fit the station's voters in the register.
+pub(crate) const VOTES_MISS_REGISTER: RuleId = RuleId(29);
+
 /// R31: the form was sent before its photos. By confirming this rule, an officer declares that the photos will follow.
 pub const PHOTOS_FOLLOW: RuleId = RuleId(31);
 

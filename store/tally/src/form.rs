@@ -89,6 +89,16 @@ impl Form {
         self.total.or_else(|| self.valid?.checked_add(self.invalid?))
     }
 
+    /// The most votes that the form's boxes show. If part V is whole, that is its total, which R07 and R08 check against
+    /// the other boxes.
+    pub fn votes_shown(&self) -> u64 {
+        if let (Some(_), Some(_), Some(total)) = (self.valid, self.invalid, self.total) {
+            return total.into();
+        }
+        let valid = self.valid.map_or_else(|| self.votes_sum(), u64::from);
+        (valid + u64::from(self.invalid.unwrap_or(0))).max(self.total.unwrap_or(0).into())
+    }
+
     /// The lone totals of I.A and I.B. A total is lone if it is the only known box of its part.
     pub const fn lone_totals(&self) -> [Option<u32>; 2] {
         [

@@ -242,6 +242,7 @@ fn phases_and_coverage_match_golden_bytes() {
     let new = [
         amend(Amendment::SetCoverage { contest: ppwp(), coverage }),
         amend(Amendment::SetLeftOut { contest: ppwp(), station: third, left_out: true }),
+        amend(Amendment::SetShortForm { contest: ppwp(), short_form: true }),
     ];
     let submission =
         tally::station::Submission { form: sample::form(&[90, 70, 40], 3, 50), ..Default::default() };

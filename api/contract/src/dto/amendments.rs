@@ -95,6 +95,13 @@ pub enum AmendmentEntry {
         /// The station's code.
         station: String,
     },
+    /// Chooses the form that officers send. Needs feature level 11.
+    SetShortForm {
+        /// The contest.
+        contest: String,
+        /// True for votes and invalid votes only; false for the whole form.
+        short_form: bool,
+    },
     /// Excludes a station and its forms from the count.
     WithdrawStation {
         /// Its code.
@@ -212,7 +219,7 @@ impl Closure {
 /// `body!` does not support enums.
 type Action = (&'static str, &'static [&'static str], fn(&BodyField<'_>) -> Option<Amendment>);
 
-const ACTIONS: [Action; 15] = [
+const ACTIONS: [Action; 16] = [
     ("correct_contest", &["definition"], |entry| {
         contests::definition(&entry.get("definition")).map(Amendment::CorrectContest)
     }),
@@ -229,6 +236,10 @@ const ACTIONS: [Action; 15] = [
     }),
     ("leave_out_station", &["contest", "station"], |entry| set_left_out(entry, true)),
     ("include_station", &["contest", "station"], |entry| set_left_out(entry, false)),
+    ("set_short_form", &["contest", "short_form"], |entry| {
+        let (contest, short_form) = contest_id(entry).zip(entry.get("short_form").flag())?;
+        Some(Amendment::SetShortForm { contest, short_form })
+    }),
     ("withdraw_station", &["station", "merged_into"], |entry| {
         let merged_into = entry.get("merged_into").optional().station();
         Some(Amendment::WithdrawStation { station: entry.get("station").station()?, merged_into })

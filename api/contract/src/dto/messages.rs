@@ -57,6 +57,7 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
             .to_owned(),
         28 => "Formulir diterima sebelum pukul 13.00 hari pemungutan suara, atau dibaca sebelum hari itu."
             .to_owned(),
+        29 => votes_miss_register(flag, subject),
         31 => "Foto formulir menyusul; angkanya sudah diterima.".to_owned(),
         other => format!("Aturan R{other:02} tidak terpenuhi."),
     }
@@ -154,7 +155,7 @@ fn turnout_above_register(form: &Form) -> String {
 }
 
 fn votes_above_ballots(Subject { form, contest, .. }: Subject<'_>) -> String {
-    let total = number(form.total);
+    let total = grouped(form.votes_shown());
     if let Some(ballots) = form.ballots {
         let received = count(ballots.received);
         return format!("Jumlah suara {total} melebihi surat suara diterima {received}.");
@@ -165,6 +166,19 @@ fn votes_above_ballots(Subject { form, contest, .. }: Subject<'_>) -> String {
     let percent = format!("{},{}", per_mille / 10, per_mille % 10);
     let percent = percent.trim_end_matches(",0");
     format!("Jumlah suara {total} melebihi DPT beserta cadangan {percent} persen, yaitu {limit}.")
+}
+
+/// Quotes no number of the register, which may have changed since the form was checked.
+fn votes_miss_register(flag: &rules::Flag, Subject { form, station, .. }: Subject<'_>) -> String {
+    let votes = form.votes_shown();
+    let words = if flag.severity == rules::Severity::Hold {
+        "jauh melebihi"
+    } else if station.registered.is_some_and(|voters| votes < u64::from(voters)) {
+        "kurang dari 30 persen"
+    } else {
+        "melebihi"
+    };
+    format!("Jumlah suara {} {words} DPT di daftar pemilih.", grouped(votes))
 }
 
 fn station_too_large(subject: Subject<'_>) -> String {

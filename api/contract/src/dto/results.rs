@@ -201,6 +201,9 @@ pub struct ResultsPage {
     pub as_of: AsOf,
     /// Counting progress.
     pub progress: Progress,
+    /// Whether officers send short forms, which count as `partial`. Omitted if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub short_form: bool,
     /// Names, votes and shares, in ballot order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub contestants: Vec<ResultContestant>,

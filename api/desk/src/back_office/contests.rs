@@ -1,6 +1,6 @@
 //! The contest menu of back office pages. It lists the contests of the region that the page shows.
 
-use api_contract::dto::catalog::{BallotChoice, BallotChoices, CatalogPage};
+use api_contract::dto::catalog::{BallotChoice, BallotChoices, CatalogPage, ContestPage};
 use api_contract::dto::contests::Contest;
 use serde::de::DeserializeOwned;
 
@@ -27,6 +27,11 @@ async fn find<T: DeserializeOwned>(visitor: &Visitor, path: String) -> Result<Op
 
 /// Fetches the contest `id` with its options. If `id` names an election, fetches that election with its parties.
 pub(super) async fn one(visitor: &Visitor, id: &str) -> Result<Option<Contest>, Failure> {
+    Ok(page(visitor, id).await?.map(|page| page.contest))
+}
+
+/// The same, with the contest's status.
+pub(super) async fn page(visitor: &Visitor, id: &str) -> Result<Option<ContestPage>, Failure> {
     if id.is_empty() {
         return Ok(None);
     }

@@ -37,6 +37,11 @@ const COVERAGES: [(&str, &str); 3] = [
     ("lengkap", "Lengkap: desa tanpa TPS memang tidak punya"),
     ("sebagian", "Sebagian: daftar ini sampel"),
 ];
+const FORMS: [(&str, &str); 3] = [
+    ("", "Jangan ubah; pada pemilihan baru: lengkap"),
+    ("lengkap", "Lengkap: semua kotak C.Hasil"),
+    ("ringkas", "Ringkas: suara, suara tidak sah, dan foto"),
+];
 
 /// `GET /meja/pemilihan`.
 pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
@@ -91,6 +96,7 @@ fn election(post: &FilePost) -> Result<Election, Failure> {
         sheet: Some(text("lembar")).filter(|sheet| !sheet.is_empty()),
         columns,
         is_whole: Some(text("cakupan")).filter(|name| !name.is_empty()).map(|name| name == "lengkap"),
+        short_form: Some(text("formulir")).filter(|name| !name.is_empty()).map(|name| name == "ringkas"),
         difference: difference.map(|(difference, ..)| *difference).unwrap_or_default(),
         reason: text("alasan"),
     })
@@ -174,6 +180,7 @@ fn confirmation(posted: &FormPost, file: impl Fn(&str) -> Option<Vec<u8>>) -> Se
     let differences = DIFFERENCES.map(|(_, name, label)| (name, label));
     fields.extend([
         Field::choice("cakupan", "Cakupan daftar TPS", &COVERAGES, posted.text("cakupan")),
+        Field::choice("formulir", "Formulir yang diisi petugas", &FORMS, posted.text("formulir")),
         Field::choice("beda", "Kalau berbeda dari yang sudah dimuat", &differences, posted.text("beda")),
         Field::new("alasan", "Alasan koreksi", Kind::Text)
             .optional()

@@ -52,7 +52,7 @@ pub(super) async fn page(
     Path((contest, station)): Path<(String, String)>,
     visitor: Visitor,
 ) -> Result<Response, Failure> {
-    let FormDetails { contest, station, tally, frame } = load(&visitor, &contest, &station).await?;
+    let FormDetails { contest, boxes, station, tally, frame } = load(&visitor, &contest, &station).await?;
     let address = format!("/meja/formulir/{}/{}", contest.id, station.code);
     let rights = Rights::read(&visitor, &tally).await?;
     // Until two readings agree, a reviewer who can still read the form must not see its numbers.
@@ -62,7 +62,7 @@ pub(super) async fn page(
     {
         return Ok(Redirect::to(&format!("{address}/baca")).into_response());
     }
-    let mut sections = vec![state(&contest, &station, &tally)];
+    let mut sections = vec![state(&contest, boxes, &station, &tally)];
     let steps = rights.map(|rights| rights.steps(&visitor, &tally)).unwrap_or_default();
     if !steps.is_empty() {
         sections.push(Section::new("Langkah", steps));
@@ -100,13 +100,7 @@ fn dispute(tally: &TallyPage) -> Vec<&HistoryEntry> {
     differing
 }
 
-fn is_partial(form: &api_contract::dto::form::Form) -> bool {
-    let parts =
-        [form.registered.is_none(), form.turnout.is_none(), form.ballots.is_none(), form.disabled.is_none()];
-    parts.contains(&true) || [form.valid, form.invalid, form.total].contains(&None)
-}
-
-fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section {
+fn state(contest: &Contest, boxes: paper::Boxes, station: &StationPage, tally: &TallyPage) -> Section {
     let place: Vec<&str> = station.path.iter().skip(1).map(|step| step.name.as_str()).collect();
     let mut pairs = vec![
         ("Status", state_words(&tally.state).to_owned()),
@@ -124,7 +118,7 @@ fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section
     blocks.extend(
         tally.notices.iter().filter(|one| one.kind == "closed").map(|one| Block::warning(one.text.as_str())),
     );
-    if tally.form.as_ref().is_some_and(is_partial) {
+    if boxes == paper::Boxes::All && tally.form.as_ref().is_some_and(paper::is_partial) {
         let text = "Formulir baru terisi sebagian, misalnya karena dikirim lewat SMS. Petugas melengkapinya dengan koreksi.";
         blocks.push(Block::warning(text));
     }

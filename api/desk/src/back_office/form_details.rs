@@ -1,5 +1,6 @@
 //! Loads one form with its contest and station, for the pages on which a user views, reviews or replaces it.
 
+use api_contract::dto::catalog::ContestPage;
 use api_contract::dto::contests::Contest;
 use api_contract::dto::stations::{HistoryAttachment, StationPage, TallyPage};
 
@@ -7,27 +8,32 @@ use super::blocks::{Block, Link};
 use super::contests;
 use super::failure::Failure;
 use super::frame::Frame;
+use super::paper::{self, Boxes};
 use super::urls::escaped;
 use super::visitor::Visitor;
 
 pub(super) struct FormDetails {
     pub(super) contest: Contest,
+    /// The boxes of a reading or a correction.
+    pub(super) boxes: Boxes,
     pub(super) station: StationPage,
     pub(super) tally: TallyPage,
     pub(super) frame: Frame,
 }
 
 pub(super) async fn load(visitor: &Visitor, contest: &str, station: &str) -> Result<FormDetails, Failure> {
-    let contest = contests::one(visitor, &contests::at(visitor, contest, station).await?)
-        .await?
-        .ok_or_else(Failure::not_found)?;
+    let id = contests::at(visitor, contest, station).await?;
+    let ContestPage { contest, short_form, .. } =
+        contests::page(visitor, &id).await?.ok_or_else(Failure::not_found)?;
     let station =
         visitor.client.read::<StationPage>(format!("/api/v1/stations/{}", escaped(station))).await?.value;
     let path = format!("/api/v1/stations/{}/{}", station.code, contest.id);
     let answer = visitor.client.read::<TallyPage>(path).await?;
     let title = format!("{} \u{2013} {}", station.name, contest.name);
     let frame = Frame::signed_in(&title, visitor).read_at(answer.node, answer.index);
-    Ok(FormDetails { contest, station, tally: answer.value, frame })
+    let is_short = short_form && answer.value.form.as_ref().is_none_or(paper::is_partial);
+    let boxes = if is_short { Boxes::Short } else { Boxes::All };
+    Ok(FormDetails { contest, boxes, station, tally: answer.value, frame })
 }
 
 /// Shows a form's attachments: photos as pictures, documents as links. Each has its number in the history, which a

@@ -89,7 +89,7 @@ fn render(
     attempt: Attempt,
     typed: impl Fn(&str) -> String,
 ) -> Response {
-    let FormDetails { contest, station, tally, frame } = details;
+    let FormDetails { contest, boxes, station, tally, frame } = details;
     let mut kinds = KINDS.map(|kind| (kind.name(), words::count_kind(kind))).to_vec();
     kinds.extend(tally.count_kind.as_ref().map(|_| (CountKind::Unmarked.name(), "Reguler: tanda dicabut")));
     let mut fields = vec![
@@ -105,7 +105,7 @@ fn render(
     let address = format!("/meja/formulir/{}/{}/{page}", contest.id, station.code);
     let mut form = Form::with_key(attempt.key, address, "Simpan formulir", fields);
     form.sums = serde_json::to_string(&sums::of(&contest)).unwrap_or_default();
-    form.groups.extend(paper::groups(&contest, typed));
+    form.groups.extend(paper::groups(&contest, boxes, typed));
     paper::mark(&mut form.groups, &attempt.faults);
     form.groups.extend(attempt.confirmation.map(|value| {
         let label = "Sudah saya cocokkan: di formulir memang tertulis angka ini";
@@ -182,7 +182,7 @@ pub(super) async fn send(
 ) -> Result<Response, Failure> {
     let mut details = load(&posted.visitor, &contest, &station).await?;
     let typed = |name: &str| posted.text(name).to_owned();
-    let mut form = paper::filled(&details.contest, typed);
+    let mut form = paper::filled(&details.contest, details.boxes, typed);
     details.tally.form.iter().for_each(|stored| keep_lone_totals(&mut form, stored));
     let revision = posted.revision()?;
     let (key, is_rehearsal) = (posted.key()?, !posted.text("latihan").is_empty());

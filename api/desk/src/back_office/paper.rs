@@ -17,6 +17,20 @@ const PARTS: [(&str, &str); 3] = [("male", "L"), ("female", "P"), ("total", "Jum
 
 const PEOPLE_COLUMNS: [&str; 4] = ["Uraian", "#L", "#P", "#Jumlah"];
 
+/// The boxes that a user fills in.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub(super) enum Boxes {
+    All,
+    /// The votes and the invalid votes. The valid votes and the total are their sums.
+    Short,
+}
+
+pub(super) fn is_partial(form: &Form) -> bool {
+    let parts =
+        [form.registered.is_none(), form.turnout.is_none(), form.ballots.is_none(), form.disabled.is_none()];
+    parts.contains(&true) || [form.valid, form.invalid, form.total].contains(&None)
+}
+
 fn options(contest: &Contest) -> Vec<(String, String)> {
     let choices = ballot(&contest.options).into_iter();
     choices.map(|choice| (format!("/votes/{}", choice.option.id), choice.line())).collect()
@@ -61,7 +75,7 @@ pub(super) fn tables(form: &Form, contest: &Contest) -> Vec<Table> {
 }
 
 /// The input fields, prefilled with the values from `typed`.
-pub(super) fn groups(contest: &Contest, typed: impl Fn(&str) -> String) -> Vec<Group> {
+pub(super) fn groups(contest: &Contest, boxes: Boxes, typed: impl Fn(&str) -> String) -> Vec<Group> {
     let field = |pointer: &str, label: &str| {
         Field::new(pointer, label, Kind::Number).optional().with_value(typed(pointer))
     };
@@ -77,6 +91,11 @@ pub(super) fn groups(contest: &Contest, typed: impl Fn(&str) -> String) -> Vec<G
         let lines = PEOPLE.iter().filter(move |(heading, ..)| *heading == part);
         lines.map(|(_, pointer, name)| people(pointer, name)).collect::<Vec<_>>()
     };
+    if boxes == Boxes::Short {
+        let mut invalid = owned(&SUMS);
+        invalid.retain(|(pointer, _)| pointer == "/invalid");
+        return vec![counts(VOTES, options(contest)), counts(VALID, invalid)];
+    }
     let mut groups = of(VOTERS);
     groups.push(counts(USE_OF_BALLOTS, owned(&ballots(&contest.kind))));
     groups.extend(of(DISABLED));
@@ -87,7 +106,7 @@ pub(super) fn groups(contest: &Contest, typed: impl Fn(&str) -> String) -> Vec<G
 
 /// Converts the input to the API's JSON. A blank section is sent as unknown. A value that is not a number is passed on
 /// as text, so that the API reports the error.
-pub(super) fn filled(contest: &Contest, typed: impl Fn(&str) -> String) -> Json {
+pub(super) fn filled(contest: &Contest, boxes: Boxes, typed: impl Fn(&str) -> String) -> Json {
     let number = |pointer: &str| match typed(pointer).as_str() {
         "" => None,
         text => Some(text.parse::<u32>().map_or_else(|_| Json::from(text), Json::from)),
@@ -110,6 +129,7 @@ pub(super) fn filled(contest: &Contest, typed: impl Fn(&str) -> String) -> Json 
         .iter()
         .filter_map(|option| Some((option.id.clone(), number(&format!("/votes/{}", option.id))?)))
         .collect();
+    let valid: Option<u64> = votes.values().map(Json::as_u64).sum();
     let mut form = Map::new();
     let mut put = |name: &str, value: Json| form.insert(name.to_owned(), value);
     put("registered", people("/registered"));
@@ -119,6 +139,11 @@ pub(super) fn filled(contest: &Contest, typed: impl Fn(&str) -> String) -> Json 
     put("votes", Json::Object(votes));
     for (pointer, _) in SUMS {
         put(pointer.trim_start_matches('/'), number(pointer).unwrap_or_default());
+    }
+    if boxes == Boxes::Short {
+        let invalid = number("/invalid").as_ref().and_then(Json::as_u64);
+        put("valid", valid.into());
+        put("total", valid.zip(invalid).map(|(valid, invalid)| valid + invalid).into());
     }
     Json::Object(form)
 }

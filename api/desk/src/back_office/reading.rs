@@ -63,13 +63,13 @@ struct Attempt {
 }
 
 fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String) -> Response {
-    let FormDetails { contest, station, tally, mut frame } = details;
+    let FormDetails { contest, boxes, station, tally, mut frame } = details;
     let Attempt { key, revision, index, notice, faults, confirmation } = attempt;
     let address = format!("/meja/formulir/{}/{}", contest.id, station.code);
     let hidden = vec![Field::hidden("revisi", revision.to_string()), shown::field(index)];
     let mut form = Form::with_key(key, format!("{address}/baca"), "Kirim bacaan", hidden);
     form.sums = serde_json::to_string(&sums::of(&contest)).unwrap_or_default();
-    form.groups.extend(paper::groups(&contest, typed));
+    form.groups.extend(paper::groups(&contest, boxes, typed));
     paper::mark(&mut form.groups, &faults);
     form.groups.extend(confirmation.map(|field| Group { heading: String::new(), fields: vec![field] }));
     let place: Vec<&str> = station.path.iter().skip(1).map(|step| step.name.as_str()).collect();
@@ -111,7 +111,7 @@ pub(super) async fn send(
 ) -> Result<Response, Failure> {
     let details = load(&posted.visitor, &contest, &station).await?;
     let typed = |pointer: &str| posted.text(pointer).to_owned();
-    let form = paper::filled(&details.contest, typed);
+    let form = paper::filled(&details.contest, details.boxes, typed);
     let revision = posted.revision()?;
     let key = posted.key()?;
     let faults = sums::faults(&sums::of(&details.contest), typed);

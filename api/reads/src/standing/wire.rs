@@ -30,6 +30,7 @@ impl Standing {
             sentences: decision.sentences(),
         });
         ResultsPage {
+            short_form: self.contest.status.short_form,
             contest: self.contest.id.to_string(),
             region: self.region,
             as_of,

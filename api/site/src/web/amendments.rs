@@ -69,8 +69,10 @@ fn change_words(change: &ChangedValue) -> String {
     if field == "exemptions" {
         return "Daftar pemeriksaan formulir yang dikecualikan diubah".to_owned();
     }
-    let worded =
-        matches!(field, "status" | "coverage" | "partial_forms" | "photo_required" | "reason_required");
+    let worded = matches!(
+        field,
+        "status" | "coverage" | "partial_forms" | "short_form" | "photo_required" | "reason_required"
+    );
     let value = |value: &Option<String>| match value.as_deref() {
         None => "kosong".to_owned(),
         Some(value) if worded => word(value).to_owned(),
@@ -92,6 +94,7 @@ fn word(name: &str) -> &str {
         "party" => "Partai",
         "poll_day" => "Hari pemungutan",
         "partial_forms" => "Formulir boleh tidak lengkap",
+        "short_form" => "Formulir ringkas",
         "photo_required" => "Foto wajib",
         "reason_required" => "Alasan koreksi wajib",
         "coverage" => "Desa/kelurahan yang dihitung",

@@ -182,7 +182,7 @@ pub(super) fn render(
         state,
         state_class: kept.map_or("absent", |state| state.name()),
         state_meaning,
-        partial: tally.as_ref().is_some_and(|tally| tally.form.partial()),
+        partial: !contest.status.short_form && tally.as_ref().is_some_and(|tally| tally.form.partial()),
         count_kind: api_reads::stations::count_kind(&events).map(api_contract::words::count_kind),
         flags: flag_lines(tally.as_ref(), contest, &station),
         form: tally.as_ref().map(|tally| paper(&tally.form, contest)),

@@ -107,7 +107,7 @@ fn matching(
         state_meaning: withdrawn
             .or_else(|| newest.undoes_report().then_some(labels::UNDONE_MEANING))
             .unwrap_or_else(|| labels::state_meaning(Some(newest.state))),
-        partial: event.form.as_ref().is_some_and(Form::partial),
+        partial: !contest.status.short_form && event.form.as_ref().is_some_and(Form::partial),
         form: event.form.as_ref().map(|form| form::paper(form, contest)),
     })
 }

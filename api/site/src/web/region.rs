@@ -129,7 +129,7 @@ pub(super) fn render(
         level: if is_whole { level } else { Some("Daerah pemilihan") },
         is_top: is_top && is_whole,
         meter: standing.progress().share().map_or_else(|| "0%".to_owned(), Share::length),
-        marks: marks(standing.progress()),
+        marks: marks(standing.progress(), contest),
         has_candidates: region.options.iter().any(|line| !line.candidates.is_empty()),
         constituencies,
         hemicycle,
@@ -205,14 +205,19 @@ fn files(standing: &Standing) -> Vec<FileLink> {
     files.map(link).collect()
 }
 
-fn marks(progress: &Progress) -> Vec<Mark> {
+fn marks(progress: &Progress, contest: &Contest) -> Vec<Mark> {
     // Without held forms, the missing ones are plainly the rest.
     let missing = if progress.held() > 0 { progress.missing() } else { 0 };
     let marks = [
         (progress.held(), "ditahan, tidak dijumlahkan", "mark held", true),
         (missing, "belum masuk", "mark", false),
         (progress.flagged(), "ditandai", "mark flagged", true),
-        (progress.partial(), "belum lengkap", "mark", false),
+        (
+            progress.partial(),
+            if contest.status.short_form { "formulir ringkas" } else { "belum lengkap" },
+            "mark",
+            false,
+        ),
         (progress.certified(), "disahkan", "mark certified", false),
     ];
     let mark = |(count, words, class, is_listed): (u64, &str, &'static str, bool)| {

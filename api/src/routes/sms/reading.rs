@@ -41,7 +41,8 @@ const STATION_MESSAGES_MAX: u32 = 60;
 const REGION_MESSAGES_MAX: u32 = 600;
 /// The `reason` stored with every form that an officer types by hand into an SMS. The form's public history shows this
 /// text.
-const TYPED_REASON: &str = "Diketik petugas dan dikirim lewat SMS. Formulir lengkap menyusul.";
+const TYPED_REASON: &str = "Diketik petugas dan dikirim lewat SMS.";
+const WHOLE_FORM_FOLLOWS: &str = " Formulir lengkap menyusul.";
 
 /// An authenticated write.
 pub(super) struct SmsWrite {
@@ -236,9 +237,10 @@ impl Reader<'_> {
         if !message.rehearsal && poll_begins.is_some_and(|begin| self.sent_at.unwrap_or(self.now) < begin) {
             return Err(rejected(Rejection::BeforePoll));
         }
+        let outlook = if contest.status.short_form { "" } else { WHOLE_FORM_FOLLOWS };
         let submission = Submission {
             form: message.form(&contest, station.kind.count_max()).map_err(&rejected)?,
-            reason: Some(TYPED_REASON.to_owned()),
+            reason: Some([TYPED_REASON, outlook].concat()),
             observed_at: self.sent_at,
             count_kind: if message.rehearsal { CountKind::Rehearsal } else { CountKind::default() },
             ..Submission::default()

@@ -126,7 +126,10 @@ impl Layout<'_> {
             (missing, "belum masuk"),
             (flagged, "ditandai"),
         ]));
-        expected.extend(marks([(partial, "belum lengkap"), (certified, "disahkan")]));
+        // The log does not say which form a contest asks for.
+        let is_short = self.page.block("progres").iter().any(|text| text.ends_with("formulir ringkas"));
+        let partial_words = if is_short { "formulir ringkas" } else { "belum lengkap" };
+        expected.extend(marks([(partial, partial_words), (certified, "disahkan")]));
         self.block("progres", &expected)?;
 
         let version = text_at(self.page.block("asal"), 1);

@@ -27,6 +27,7 @@ choice! {
         // Available from feature level 11 on.
         12 => SetCoverage { contest: String, coverage: Option<PartialCoverageV1> },
         13 => SetLeftOut { contest: String, station: u64, left_out: bool },
+        14 => SetShortForm { contest: String, short_form: bool },
     }
 }
 
@@ -84,7 +85,7 @@ record! {
 
 record! {
     ContestStatusV1 for ContestStatus { index: u64, retired: bool, successor: Option<String> }
-        without disqualified, spare_per_mille, closing, is_final, coverage, left_out
+        without disqualified, spare_per_mille, closing, is_final, coverage, left_out, short_form
 }
 
 record! {

@@ -34,6 +34,7 @@ record! {
         is_final: bool,
         coverage: Option<PartialCoverageV1>,
         left_out: Vec<u64>,
+        short_form: bool,
     }
 }
 

@@ -237,14 +237,20 @@ fn check_submission(
     before: Option<&Tally>,
     submission: &Submission,
 ) -> Result<(), Refusal> {
-    // An SMS typed by hand contains only the votes, so the other parts of the form may be missing.
-    let by_sms = matches!(case.header.principal, Principal::Sms { .. });
-    // A certifier may correct a form of an SMS or an import without completing it.
-    let keeps_whole = by.role == Role::Certifier
-        && !found.contest.partial_forms
-        && before.is_none_or(|before| !before.form.partial());
-    let mut problems =
-        form_problems(found, keeps_whole || (needs_whole_form(found, by) && !by_sms), &submission.form);
+    let parts = if by.role == Role::Certifier {
+        // A certifier may correct a form of an SMS or an import without completing it, but drops no part of a whole one.
+        match before {
+            Some(before) if before.form.partial() => Parts::Votes,
+            Some(_) if !found.contest.partial_forms => Parts::All,
+            Some(_) | None => Parts::of(found.contest),
+        }
+    } else if matches!(case.header.principal, Principal::Sms { .. }) {
+        // An SMS typed by hand is a short form in every contest.
+        Parts::Votes
+    } else {
+        Parts::for_account(found.contest, by)
+    };
+    let mut problems = form_problems(found, parts, &submission.form);
     if submission.reason.as_ref().is_some_and(|reason| reason.len() > REASON_BYTES_MAX) {
         problems.push(FormProblem::ReasonTooLong);
     }
@@ -256,22 +262,45 @@ fn check_submission(
 
 /// Refuses a reviewer's reading of a form if it contains impossible values.
 pub(super) fn check_reading(found: &TargetRows<'_>, by: &Account, form: &Form) -> Result<(), Refusal> {
-    refuse_if_any(form_problems(found, needs_whole_form(found, by), form))
+    refuse_if_any(form_problems(found, Parts::for_account(found.contest, by), form))
 }
 
-const fn needs_whole_form(found: &TargetRows<'_>, by: &Account) -> bool {
-    matches!(by.role, Role::Officer | Role::Reviewer) && !found.contest.partial_forms
+/// The parts that a form must have.
+#[derive(Clone, Copy)]
+enum Parts {
+    Votes,
+    VotesAndInvalid,
+    All,
 }
 
-fn form_problems(found: &TargetRows<'_>, needs_whole: bool, form: &Form) -> Vec<FormProblem> {
+impl Parts {
+    const fn of(contest: &Contest) -> Self {
+        if contest.partial_forms {
+            Self::Votes
+        } else if contest.status.short_form {
+            Self::VotesAndInvalid
+        } else {
+            Self::All
+        }
+    }
+
+    const fn for_account(contest: &Contest, by: &Account) -> Self {
+        if matches!(by.role, Role::Officer | Role::Reviewer) { Self::of(contest) } else { Self::Votes }
+    }
+}
+
+fn form_problems(found: &TargetRows<'_>, parts: Parts, form: &Form) -> Vec<FormProblem> {
     let &TargetRows { contest, station } = found;
     let mut problems = Vec::new();
     if form.votes.len() != contest.options.len() {
         problems.push(FormProblem::OptionsDiffer);
     }
-    if needs_whole {
-        problems.extend(form.parts_missing().map(FormProblem::PartMissing));
-    }
+    let is_needed = |field: &Field| match parts {
+        Parts::Votes => false,
+        Parts::VotesAndInvalid => *field == Field::INVALID,
+        Parts::All => true,
+    };
+    problems.extend(form.parts_missing().filter(is_needed).map(FormProblem::PartMissing));
     problems.extend(rules::bounds::check(form, station.kind).take(PROBLEMS_MAX));
     problems
 }

@@ -1,4 +1,4 @@
-//! Generates the amendments that move the poll day, open the count, and change what a contest covers.
+//! Generates the amendments that move the poll day, open the count, and change what a contest covers or asks for.
 
 use crate::amendment::Amendment;
 use crate::calendar::Day;
@@ -20,6 +20,7 @@ pub(super) fn next(script: &mut Script<'_>) -> Option<(Principal, Amendment)> {
             poll_day: Some(script.choose(&POLL_DAYS)?),
             ..sample::contest()
         }),
+        6 if choice & 8 != 0 => Amendment::SetShortForm { contest: ppwp(), short_form: flag },
         6 => Amendment::SetCoverage {
             contest: ppwp(),
             coverage: flag.then_some(PartialCoverage { villages: choice.into(), villages_all: 200 }),

@@ -2,6 +2,7 @@
 
 use crate::flag::Severity;
 use crate::form::{Field, Form};
+use crate::phases::PHASES_LEVEL;
 use crate::station::StationKind;
 
 use super::identities::{columns, vote_fields};
@@ -25,14 +26,23 @@ pub(super) fn turnout_within_voter_list(input: &RuleInput<'_>) -> Option<Finding
 /// R15: the total of votes must not exceed the ballot papers received. If part II (ballot papers) is unknown, the limit
 /// is the number that should have been sent: the voter list total plus the contest's spares.
 pub(super) fn total_within_ballots(input: &RuleInput<'_>) -> Option<Finding> {
-    let total = u64::from(input.form.total?);
-    let (limit, field) = if let Some(ballots) = input.form.ballots {
+    let form = input.form;
+    let total =
+        if input.circumstances.level >= PHASES_LEVEL { form.votes_shown() } else { form.total?.into() };
+    let (limit, field) = if let Some(ballots) = form.ballots {
         (u64::from(ballots.received), Field::BALLOTS_RECEIVED)
     } else {
-        let voter_list = input.form.voter_list()?;
+        let voter_list = form.voter_list()?;
         (u64::from(voter_list) + input.contest.spare_ballots(voter_list), Field::REGISTERED_TOTAL)
     };
-    if total > limit { finding(Severity::Hold, [field, Field::TOTAL]) } else { None }
+    if total <= limit {
+        return None;
+    }
+    if form.total.map(u64::from) == Some(total) {
+        finding(Severity::Hold, [field, Field::TOTAL])
+    } else {
+        finding(Severity::Hold, vote_fields(form).chain([field]))
+    }
 }
 
 /// The size limits of an ordinary domestic station.

@@ -79,6 +79,7 @@ pub const RULES: &[Rule] = &[
     rule(26, "same-elsewhere", NOTE_TO_HOLD, neighbours::same_elsewhere),
     rule(27, "large-change", NOTE, change::large_change),
     rule(28, "before-poll-end", NOTE, time::counted_after_the_poll),
+    rule(29, "votes-register", NOTE_TO_HOLD, register::votes_match_register),
 ];
 
 /// Checks a form on its own: [`check_in`] without context.

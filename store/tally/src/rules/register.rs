@@ -1,10 +1,12 @@
-//! R16: the form's voter list total must equal the total in the register. A small difference only adds a note. A large
-//! difference puts the form on hold, because the form may belong to another station.
+//! R16, R29: a form must fit the station's voters in the register. A small difference only adds a note. A large
+//! difference puts the form on hold, because it may be mistyped or belong to another station.
 
 use crate::amendment::AMENDMENTS_LEVEL;
 use crate::flag::Severity;
 use crate::form::Field;
+use crate::phases::PHASES_LEVEL;
 
+use super::identities::vote_fields;
 use super::input::{Finding, RuleInput, finding};
 
 /// R16: the form is put on hold if its voter list total is above 150 % or below 67 % of the total in the register.
@@ -19,6 +21,26 @@ pub(super) fn voter_list_matches_register(input: &RuleInput<'_>) -> Option<Findi
     let below = form * 100 < register * 67;
     let severity = if above || below { Severity::Hold } else { Severity::Note };
     finding(severity, [Field::REGISTERED_TOTAL])
+}
+
+/// R29: compares the votes with the register, unless R15 or R23 compares them with the form's own voter list. Voters
+/// from other stations can exceed the spare ballot papers, so the form is held only above 150 % of the register.
+pub(super) fn votes_match_register(input: &RuleInput<'_>) -> Option<Finding> {
+    let RuleInput { form, contest, station, circumstances } = input;
+    let is_compared = form.voter_list().is_some() && (form.ballots.is_none() || form.voted().is_some());
+    if circumstances.level < PHASES_LEVEL || is_compared {
+        return None;
+    }
+    let register = station.registered.filter(|voters| *voters > 0)?;
+    let (votes, voters) = (form.votes_shown(), u64::from(register));
+    let is_high = votes > voters + contest.spare_ballots(register);
+    // Only a short form is known to have all votes: an import may lack the invalid ones.
+    let is_low = contest.status.short_form && form.invalid.is_some() && votes * 10 < voters * 3;
+    if !is_high && !is_low {
+        return None;
+    }
+    let severity = if is_high && votes * 2 > voters * 3 { Severity::Hold } else { Severity::Note };
+    finding(severity, vote_fields(form).chain(form.invalid.map(|_| Field::INVALID)))
 }
 
 #[cfg(test)]

@@ -20,6 +20,7 @@ mod requests;
 mod resends;
 mod rights;
 mod sessions;
+mod short_forms;
 mod shown;
 mod sites;
 mod sms;

@@ -1,6 +1,6 @@
 // The rules that a phone can check, with the server's IDs and messages. A rule runs once all its boxes are filled.
 
-import { countMax, numberAt, partsOf, votePointers } from "./shape.js";
+import { boxesOf, countMax, numberAt, votePointers } from "./shape.js";
 import { grouped } from "./words.js";
 
 const COLUMNS = [["male", "laki-laki"], ["female", "perempuan"], ["total", "jumlah"]];
@@ -152,13 +152,23 @@ function stationSize({ at, values }, contest, station) {
 }
 
 function zeros({ at }, contest) {
-  const all = partsOf(contest).flatMap((part) => part.groups.flatMap((group) => group.rows.flatMap((row) => row.boxes)));
+  const all = boxesOf(contest);
   if (all.every(({ pointer }) => at(pointer) === 0)) {
     return { severity: "hold", message: "Semua isian formulir adalah 0.", fields: all.map(({ pointer }) => pointer) };
   }
   const [total, users] = [at("/total"), at("/turnout/total/total")];
   if (total !== 0 || users === 0) return null;
   return { severity: "hold", message: `Jumlah suara 0 padahal pengguna hak pilih ${grouped(users)}.`, fields: ["/turnout/total/total", "/total"] };
+}
+
+function votesFitRegister({ at }, contest, { registered }) {
+  if (!contest.short_form || !registered) return null;
+  const fields = [...votePointers(contest), "/invalid"];
+  const votes = sum(fields.map(at));
+  const found = (severity, words) => ({ severity, fields, message: `Jumlah suara ${grouped(votes)} ${words} DPT di daftar ${grouped(registered)}.` });
+  const spares = Math.ceil((registered * (/^pkwk[pk]$/.test(contest.kind) ? 25 : 20)) / 1000);
+  if (votes > registered + spares) return votes * 2 > registered * 3 ? found("hold", "jauh melebihi") : found("note", "melebihi");
+  return votes * 10 < registered * 3 ? found("note", "kurang dari 30 persen") : null;
 }
 
 const RULES = [
@@ -174,11 +184,13 @@ const RULES = [
   ["R16", rollIsRegister],
   ["R17", stationSize],
   ["R21", zeros],
+  ["R29", votesFitRegister],
 ];
 
 /** Runs all rules in order. Returns flags in the API's format. */
 export function check(values, contest, station) {
-  const sheet = sheetOf(values);
+  // A draft from before the contest chose the short form has boxes that are not sent.
+  const sheet = sheetOf(contest.short_form ? Object.fromEntries(boxesOf(contest).map(({ pointer }) => [pointer, values[pointer]])) : values);
   const exempt = (contest.exemptions ?? []).filter(({ region }) => region === "0" || station.code.startsWith(region)).map(({ rule }) => rule);
   return RULES.filter(([rule]) => !exempt.includes(rule)).flatMap(([rule, judge]) => {
     try {
@@ -194,5 +206,5 @@ export function check(values, contest, station) {
 /** Boxes with more digits than the paper allows. Such a form is never sent. */
 export function beyondPaper(values, contest, station) {
   const most = countMax(station);
-  return Object.keys(values).filter((pointer) => (numberAt(values, pointer) ?? 0) > most);
+  return boxesOf(contest).map(({ pointer }) => pointer).filter((pointer) => (numberAt(values, pointer) ?? 0) > most);
 }

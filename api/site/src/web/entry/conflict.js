@@ -10,7 +10,7 @@ import { grouped } from "./words.js";
 /** Shows the differences between a refused write and the form `latest`, and offers to correct that. */
 export function comparison(work, contest, item, latest) {
   const rebase = async () => {
-    await dispatch(work, { type: "rebased" });
+    await dispatch(work, { type: "rebased", contest });
     // Open the form, because a correction needs a reason.
     location.hash = `#/isi/${work.contest}/${work.station}`;
   };
@@ -21,7 +21,7 @@ export function comparison(work, contest, item, latest) {
   const different = boxesOf(contest).filter((box) => box.pointer in theirs && numberAt(theirs, box.pointer) !== numberAt(ours, box.pointer));
   // This phone may still have the numbers of the annulled vote.
   const repeated = !item.content.count_kind && COUNT_KINDS[latest.count_kind];
-  const completes = !repeated && partial(latest.form);
+  const completes = !repeated && partial(latest.form, contest);
   // An undo of the import would leave the station without this officer's numbers.
   const last = latest.history.at(-1);
   const imported = !repeated && different.length === 0 && Boolean(last?.import) && !last.undone;

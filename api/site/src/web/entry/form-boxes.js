@@ -1,7 +1,7 @@
 // The form's input boxes: digits only, with each number in words below. Wheel and arrow keys change nothing.
 
 import { button, h, point } from "./dom.js";
-import { countMax, partsOf, votePointers } from "./shape.js";
+import { boxAfterVotes, countMax, partsOf, votePointers } from "./shape.js";
 import { grouped, inWords, pastedNumber, plainDigits } from "./words.js";
 
 const FILTER_FROM = 12;
@@ -61,7 +61,7 @@ export class Boxes {
     return button("Isi 0 di semua kotak calon yang kosong", () => {
       for (const pointer of votePointers(this.contest)) if (!this.values[pointer]) this.set(pointer, 0);
       this.left();
-      point(this.inputs.get("/valid"));
+      point(this.inputs.get(boxAfterVotes(this.contest)));
     }, { class: "wide" });
   }
 

@@ -25,7 +25,7 @@ export function kindSection(draft, contest, { boxes, parties, reason }, changed)
         if ((draft.values[pointer] ?? "") === from) boxes.set(pointer, to);
       }
       parties?.resetSubtotals(select.value ? {} : subtotalsOf(stored, contest));
-      const [from, to] = copied(reasonFor(draft.base.form));
+      const [from, to] = copied(reasonFor(draft.base.form, contest));
       if (draft.reason === from) draft.reason = reason.querySelector("textarea").value = to;
     }
     draft.count_kind = select.value || undefined;

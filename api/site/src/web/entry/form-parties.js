@@ -5,7 +5,7 @@
 
 import { announce, button, h, point } from "./dom.js";
 import { guarded } from "./form-boxes.js";
-import { partyCheck, partyLists } from "./shape.js";
+import { boxAfterVotes, partyCheck, partyLists } from "./shape.js";
 import { grouped, inWords } from "./words.js";
 
 export class Parties {
@@ -91,7 +91,7 @@ export class Parties {
     }
     for (const pointer of empty) this.boxes.set(pointer, 0);
     this.boxes.left();
-    point(this.unchecked(position)?.first ?? this.boxes.inputs.get("/valid"));
+    point(this.unchecked(position)?.first ?? this.boxes.inputs.get(boxAfterVotes(this.boxes.contest)));
   }
 
   /** The next party that is not done. */

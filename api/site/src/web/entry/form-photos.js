@@ -164,7 +164,7 @@ export async function photoSection(editor, contest) {
   }
 
   await draw();
-  const lead = contest.photo_required ? "Wajib kalau ada yang dikonfirmasi sesuai formulir." : "Boleh dikosongkan.";
+  const lead = contest.short_form ? "Wajib: foto C.Hasil adalah buktinya." : contest.photo_required ? "Wajib kalau ada yang dikonfirmasi sesuai formulir." : "Boleh dikosongkan.";
   const node = h("section", { class: "part", "aria-labelledby": "bagian-foto" }, h("h2", { id: "bagian-foto" }, "Foto formulir"),
     h("p", { class: "hint" }, `${lead} Foto dikecilkan di HP; paling banyak ${photosMax(contest)}. Ketuk foto untuk memperbesar.`), earlierPart, list, next, error, replacer,
     h("div", { class: "actions" }, h("label", { class: "button file-label", for: "foto" }, "Ambil foto"), camera, h("label", { class: "button file-label", for: "galeri" }, "Pilih dari galeri"), gallery));

@@ -129,16 +129,16 @@ export const NO_BASE = { revision: 0, form: null };
 export const workId = ({ account, contest, station, kind }) => [account, contest, station, kind].join("|");
 
 /**
- * Whether a form lacks parts, like one that was typed as an SMS.
- * @type {(form: Numbers | null) => boolean}
+ * Whether a form lacks parts that its contest asks for, like one that was typed as an SMS.
+ * @type {(form: Numbers | null, contest?: {short_form?: boolean}) => boolean}
  */
-export const partial = (form) => Object.values(form ?? {}).includes(null);
+export const partial = (form, contest) => Object.entries(form ?? {}).some(([part, boxes]) => boxes === null && (!contest?.short_form || part === "invalid"));
 
 /**
  * The reason that the app proposes for correcting a form.
- * @type {(form: Numbers | null) => string}
+ * @type {(form: Numbers | null, contest?: {short_form?: boolean}) => string}
  */
-export const reasonFor = (form) => (partial(form) ? "Melengkapi formulir." : "");
+export const reasonFor = (form, contest) => (partial(form, contest) ? "Melengkapi formulir." : "");
 
 /** @type {(draft: Draft) => boolean} */
 export const corrects = ({ kind, base }) => kind === "report" && base.revision > 0;

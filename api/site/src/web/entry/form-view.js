@@ -11,7 +11,7 @@ import { grouped } from "./words.js";
  * @import { Acceptance, Flag, FormState, HistoryEntry } from "./form-state.js"
  * @typedef {{state: string, revision: number, index: number, flags?: Flag[], history?: HistoryEntry[], isPartial?: boolean}} ServerState
  * What the server had at a log index.
- * @typedef {{phase: import("./phase.js").Phase, listed?: ServerState,
+ * @typedef {{phase: import("./phase.js").Phase, listed?: ServerState, contest?: {short_form?: boolean},
  *   account: {token: string | null, unchecked?: boolean} | null}} ViewInput
  * `listed` is the station's line in the account's list.
  */
@@ -39,7 +39,7 @@ export const hasForm = (state) => !["absent", "withdrawn", "unknown"].includes(s
  * @param {ViewInput} input
  * @returns {FormView}
  */
-export function viewOf(form, { phase, listed, account }) {
+export function viewOf(form, { phase, listed, account, contest }) {
   const isSignedIn = Boolean(account?.token);
   // The server may have been restored between two sessions, or may still be rehearsing.
   const awaitsStatus = Boolean(account?.unchecked || phase.passed);
@@ -48,7 +48,7 @@ export function viewOf(form, { phase, listed, account }) {
   const last = form.receipts.at(-1);
   const receipt = last?.lost ? undefined : last;
   const isChecking = last !== undefined && (awaitsStatus || awaitsCheck(last, phase.origin));
-  const server = serverStateOf(form, isChecking ? undefined : receipt, isVoid ? undefined : listed);
+  const server = serverStateOf(form, isChecking ? undefined : receipt, isVoid ? undefined : listed, contest);
   const isSure = isSignedIn && !isChecking && !awaitsStatus;
   const isAccepted = receipt !== undefined && isSure && hasForm(server.state) && server.revision >= receipt.receipt.revision;
   const waiting = photoReceiptOf(form)?.photos;
@@ -66,13 +66,14 @@ export function viewOf(form, { phase, listed, account }) {
  * @param {FormState} form
  * @param {Acceptance | undefined} record
  * @param {ServerState | undefined} listed
+ * @param {ViewInput["contest"]} contest
  * @returns {ServerState}
  */
-function serverStateOf(form, record, listed) {
+function serverStateOf(form, record, listed, contest) {
   /** @type {ServerState[]} */
   const known = [];
   const page = form.page?.value;
-  if (page) known.push({ ...page, index: pageIndex(form), isPartial: partial(page.form) });
+  if (page) known.push({ ...page, index: pageIndex(form), isPartial: partial(page.form, contest) });
   if (record) known.push({ state: record.state, flags: record.flags, revision: record.receipt.revision, index: Math.max(record.receipt.index, record.photos?.index ?? 0) });
   const [newest] = known.sort((left, right) => right.index - left.index);
   const addsNothing = newest && (!listed || listed.index <= newest.index || (listed.state === newest.state && listed.revision === newest.revision));

@@ -40,11 +40,11 @@ function toFirstMark() {
   });
 }
 
-function headNotes(work, draft, item, { server, holdReasons }) {
+function headNotes({ work, contest }, draft, item, { server, holdReasons }) {
   const notes = [];
   if (work.kind === "report" && server.state === "held") notes.push(notice("warn", "Ditahan untuk diperiksa", holdReasons.map((reason) => h("p", {}, `Alasan: ${reason}`))));
   if (work.kind === "review") notes.push(notice("info", "Bacaan kedua", h("p", {}, "Isi dari kertas formulir, tanpa melihat angka orang lain. Hasilnya dibandingkan setelah dikirim.")));
-  else if (corrects(draft)) notes.push(notice("info", `Koreksi atas revisi ${grouped(draft.base.revision)}`, h("p", {}, partial(draft.base.form) ? "Formulir baru terisi sebagian. Isi kotak yang kosong, dan cocokkan semua angka dengan kertas." : "Ubah angka yang salah, lalu tulis alasannya di bawah. Revisi lama tetap tercatat.")));
+  else if (corrects(draft)) notes.push(notice("info", `Koreksi atas revisi ${grouped(draft.base.revision)}`, h("p", {}, partial(draft.base.form, contest) ? "Formulir baru terisi sebagian. Isi kotak yang kosong, dan cocokkan semua angka dengan kertas." : "Ubah angka yang salah, lalu tulis alasannya di bawah. Revisi lama tetap tercatat.")));
   if (item?.state === "refused") {
     const { title, action, detail } = problemWords(item.problem, work.kind);
     const places = (item.problem.errors ?? []).map((error) => h("li", {}, error.detail));
@@ -73,8 +73,10 @@ function obstacle({ draft, boxes, parties, contest, station, reason, outlook }) 
   if (party) return { text: `Cocokkan jumlah suara ${party.list.name} dengan kertas.`, element: party.paper };
   const beyond = beyondPaper(draft.values, contest, station)[0];
   if (beyond) return { text: `Kotak ini paling besar ${grouped(countMax(station))}.`, element: boxes.inputs.get(beyond) };
+  if (contest.short_form && formOf(draft.values, contest).total > countMax(station)) return { text: `Jumlah semua suara paling besar ${grouped(countMax(station))}. Cocokkan lagi dengan kertas.`, element: [...boxes.inputs.values()][0] };
   if (reasonMissing(draft)) return { text: corrects(draft) ? "Tulis alasan koreksi." : "Tulis alasan konfirmasi.", element: reason.querySelector("textarea") };
   if (draft.confirm.length > 0 && contest.photo_required && draft.photos.length === 0) return { text: "Konfirmasi di pemilihan ini perlu foto formulir.", element: document.getElementById("foto") };
+  if (contest.short_form && outlook?.ids.length === 0) return { text: "Ambil foto formulir C.Hasil.", element: document.getElementById("foto") };
   if (outlook?.earlier.ids.length > 0 && outlook.ids.length === 0) return { text: "Foto terakhir tidak bisa dihapus tanpa pengganti.", element: document.getElementById("foto") };
   return null;
 }
@@ -164,7 +166,7 @@ export async function formScreen(context) {
   if (!context.alive()) return;
   const title = work.kind === "review" ? "Bacaan kedua" : "Isi formulir";
   // In a correction the choice empties the boxes, so it comes before them.
-  show(title, placeOf(context), headNotes(work, draft, item, viewOf(form, { phase, account: context.session })), corrects(draft) ? [kind, boxes.nodes] : [boxes.nodes, kind], photos?.node, reason,
+  show(title, placeOf(context), headNotes(context, draft, item, viewOf(form, { phase, account: context.session })), corrects(draft) ? [kind, boxes.nodes] : [boxes.nodes, kind], photos?.node, reason,
     h("div", { class: "foot" }, stop, h("div", { class: "foot-row" }, status, next)), item && discardButton(work, "Buang isian"), backLink());
   count();
   judge();

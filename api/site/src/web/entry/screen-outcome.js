@@ -173,7 +173,7 @@ export async function outcomeScreen(context) {
       void refresh();
     }
     const comparison = isConflict && ((page && loaded.conflict?.comparison(work, contest, write, page.value)) || [h("p", {}, "Revisi itu belum termuat. Perlu sinyal."), button("Coba lagi", refresh)]);
-    const view = viewOf(form, { phase, listed, account });
+    const view = viewOf(form, { phase, listed, account, contest });
     // A receipt and the list tell of a hold, but only the form's page has its reason.
     const held = view.server.state === "held" && !view.server.history ? String(view.server.index) : "";
     if (held && held !== loaded.held && work.kind === "report") {

@@ -69,6 +69,9 @@ const SUMS = {
   ],
 };
 
+/** Part V of a short form. Its valid votes and its total are sums. */
+const INVALID = { id: "V", title: "Suara tidak sah", groups: [{ title: null, rows: SUMS.groups[0].rows.slice(1, 2) }] };
+
 function escaped(id) {
   return id.replaceAll("~", "~0").replaceAll("/", "~1");
 }
@@ -159,12 +162,17 @@ function votes(contest) {
 
 /** All parts of a contest's form, in the order of the paper. */
 export function partsOf(contest) {
-  return [VOTERS, ballots(contest), DISABLED, votes(contest), SUMS];
+  return contest.short_form ? [votes(contest), INVALID] : [VOTERS, ballots(contest), DISABLED, votes(contest), SUMS];
 }
 
 /** All boxes, in the order of the paper. */
 export function boxesOf(contest) {
   return partsOf(contest).flatMap((part) => part.groups.flatMap((group) => group.rows.flatMap((row) => row.boxes)));
+}
+
+/** The box that follows the votes. */
+export function boxAfterVotes(contest) {
+  return contest.short_form ? "/invalid" : "/valid";
 }
 
 export function votePointers(contest) {
@@ -188,12 +196,17 @@ export function numberAt(values, pointer) {
 export function formOf(values, contest) {
   const at = (pointer) => numberAt(values, pointer);
   const row = (pointer) => ({ male: at(`${pointer}/male`), female: at(`${pointer}/female`), total: at(`${pointer}/total`) });
+  const votes = Object.fromEntries(contest.options.map((option) => [option.id, at(`/votes/${escaped(option.id)}`)]));
+  if (contest.short_form) {
+    const valid = Object.values(votes).reduce((sum, count) => sum + count, 0);
+    return { registered: null, turnout: null, ballots: null, disabled: null, votes, valid, invalid: at("/invalid"), total: valid + at("/invalid") };
+  }
   return {
     registered: row("/registered"),
     turnout: { dpt: row("/turnout/dpt"), dptb: row("/turnout/dptb"), dpk: row("/turnout/dpk"), total: row("/turnout/total") },
     ballots: { received: at("/ballots/received"), used: at("/ballots/used"), returned: at("/ballots/returned"), unused: at("/ballots/unused") },
     disabled: row("/disabled"),
-    votes: Object.fromEntries(contest.options.map((option) => [option.id, at(`/votes/${escaped(option.id)}`)])),
+    votes,
     valid: at("/valid"),
     invalid: at("/invalid"),
     total: at("/total"),

@@ -18,7 +18,7 @@ import { subtotalsOf, valuesOf } from "./shape.js";
  *   | {type: "earlier-photo", editor: OpenForm, id: string, keep: boolean}
  *   | {type: "discarded"}
  *   | {type: "called-real", observedAt: string | null}
- *   | {type: "rebased"}
+ *   | {type: "rebased", contest?: any}
  *   | {type: "lost-form-reopened" | "refused-photos-reopened", contest: any, onPhone: string[]}} DraftEvent
  * `onPhone` has the photos whose copies are not evicted.
  */
@@ -44,7 +44,7 @@ export function openDraft(form, contest) {
 function freshDraft({ work }, base, contest, numbers = base.form) {
   const values = /** @type {Draft["values"]} */ (valuesOf(numbers, contest));
   const subtotals = numbers ? subtotalsOf(values, contest) : {};
-  return { id: workId(work), ...work, values, subtotals, confirm: [], reason: reasonFor(base.form), photos: [], base, observed_at: null, attempt: 0 };
+  return { id: workId(work), ...work, values, subtotals, confirm: [], reason: reasonFor(base.form, contest), photos: [], base, observed_at: null, attempt: 0 };
 }
 
 /**
@@ -72,7 +72,7 @@ export function stepDraft(form, event, phase) {
       if (!draft || write?.state !== "refused") return form;
       const base = baseOf(form);
       // After an undo, the write is the same as the refused one. It needs a new key, or the server replays the refusal.
-      return { ...form, write: null, draft: { ...draft, base, attempt: (draft.attempt ?? 0) + 1, reason: draft.reason || reasonFor(base.form) } };
+      return { ...form, write: null, draft: { ...draft, base, attempt: (draft.attempt ?? 0) + 1, reason: draft.reason || reasonFor(base.form, event.contest) } };
     }
     case "lost-form-reopened":
       return draft ? form : withLostForm(form, event);
@@ -142,7 +142,7 @@ function withPhotoChange(draft, event) {
 
 /** @type {(draft: Draft, contest: any) => boolean} */
 function hasChanges({ values, base, reason, photos, replaced = {}, count_kind }, contest) {
-  const hasRemarks = reason !== reasonFor(base.form) || Boolean(count_kind);
+  const hasRemarks = reason !== reasonFor(base.form, contest) || Boolean(count_kind);
   return hasRemarks || photos.length + Object.keys(replaced).length > 0 || canonical(values) !== canonical(valuesOf(base.form, contest));
 }
 

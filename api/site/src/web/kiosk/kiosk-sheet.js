@@ -67,8 +67,8 @@ function notices({ notices: all = [] }) {
   return all.filter(({ kind }) => !["unofficial", "demo", "rehearsal"].includes(kind)).map(({ text }) => text);
 }
 
-function marks({ held, flagged, partial, certified }) {
-  const some = [[held, "ditahan, tidak dijumlahkan", "held"], [flagged, "ditandai", "flagged"], [partial, "belum lengkap", "partial"], [certified, "disahkan", "certified"]];
+function marks({ progress: { held, flagged, partial, certified }, short_form }) {
+  const some = [[held, "ditahan, tidak dijumlahkan", "held"], [flagged, "ditandai", "flagged"], [partial, short_form ? "formulir ringkas" : "belum lengkap", "partial"], [certified, "disahkan", "certified"]];
   return some.filter(([count]) => count > 0).map(([count, words, kind]) => ({ kind, text: `${grouped(count)} ${words}` }));
 }
 
@@ -88,7 +88,7 @@ export function regionSheet(body, contest, choices) {
   return {
     kind: "region", code: region.code, name: region.name, level: level(region.code), path: region.path.filter(({ code }) => code !== region.code),
     contest: contest.id, election: contest.election, contestName: titled(contest, asOf), choices, rows: rows(body, contest, totals.votes, totals.counted_votes),
-    sums: figures(totals, body.progress), counted: counted(body.progress), marks: marks(body.progress), notices: notices(asOf), rule: body.rule?.sentences ?? [],
+    sums: figures(totals, body.progress), counted: counted(body.progress), marks: marks(body), notices: notices(asOf), rule: body.rule?.sentences ?? [],
     at: moment(asOf.at, region.code), changed: asOf.index, version: `versi ${grouped(asOf.version)}`,
     children: body.children.map(child), address: `/${contest.id}/${region.code}`, pollMs: body.next_poll_ms || POLL_MS,
   };

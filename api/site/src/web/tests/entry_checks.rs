@@ -11,7 +11,7 @@ use proptest::strategy::ValueTree as _;
 use proptest::test_runner::TestRunner;
 use serde_json::{Value, json};
 use tally::contest::{Contest, Exemption};
-use tally::form::Form;
+use tally::form::{Field, Form};
 use tally::rules::{self, Circumstances, RuleId};
 use tally::sample;
 use tally::station::{Station, StationKind};
@@ -20,12 +20,15 @@ use super::script;
 
 const CASES: usize = 5_000;
 /// The rules that need only the form, its contest and its station, and that can stop or hold a form.
-const RULES: [u8; 12] = [7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 21];
+const RULES: [u8; 13] = [7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 21, 29];
 
 const CHECK: &str = r#"
 import { check } from "./src/web/entry/checks.js";
 import { valuesOf } from "./src/web/entry/shape.js";
-const answer = ([form, contest, station]) => check(valuesOf(form, contest), contest, station);
+const answer = ([form, definition, station, short_form]) => {
+  const contest = { ...definition, short_form };
+  return check(valuesOf(form, contest), contest, station);
+};
 "#;
 
 fn boxes(form: &mut Form) -> Vec<&mut u32> {
@@ -73,7 +76,14 @@ fn stations() -> impl Strategy<Value = Station> {
     })
 }
 
-/// The order of a flag's boxes has no meaning. For R16 the app also quotes the register, which a stored flag cannot.
+/// What the app sends of a form if the contest has chosen the short one.
+fn shortened(form: Form) -> Form {
+    let valid = form.votes.iter().sum::<u32>();
+    let total = form.invalid.map(|invalid| valid + invalid);
+    Form { votes: form.votes, valid: Some(valid), invalid: form.invalid, total, ..Form::default() }
+}
+
+/// The order of a flag's boxes has no meaning. For R16 and R29 the app also quotes the register, which a stored flag cannot.
 fn comparable(flags: &Value) -> Vec<(&Value, &Value, Option<&str>, BTreeSet<&str>)> {
     let flags = flags.as_array().unwrap().iter();
     flags
@@ -91,15 +101,27 @@ fn script_of_the_entry_app_agrees_with_the_rules() {
     let mut runner = TestRunner::deterministic();
     let mut broken = BTreeSet::new();
     let mut case = || {
-        let (form, contest, station) =
-            (forms(), contests(), stations()).new_tree(&mut runner).unwrap().current();
+        let (mut form, mut contest, station, is_short) =
+            (forms(), contests(), stations(), prop::bool::weighted(0.2))
+                .new_tree(&mut runner)
+                .unwrap()
+                .current();
+        if is_short {
+            form = shortened(form);
+            contest.status.short_form = true;
+            contest.status.spare_per_mille = (contest.kind == "pkwkk").then_some(25);
+        }
         let circumstances = Circumstances { level: tally::LEVEL_NEWEST, ..Circumstances::default() };
         let mut flags = rules::check_in(&form, &contest, &station, circumstances);
         flags.retain(|flag| RULES.contains(&flag.rule.number()));
+        // The app marks only the boxes that it shows.
+        for flag in flags.iter_mut().filter(|_| is_short) {
+            flag.fields.retain(|field| ![Field::VALID, Field::TOTAL].contains(field));
+        }
         broken.extend(flags.iter().map(|flag| flag.rule.number()));
         let place = json!({"code": station.code.to_string(), "kind": station.kind.name(), "registered": station.registered});
         let flags = Flag::all(&flags, Subject { form: &form, contest: &contest, station: &station });
-        (json!([FormBody::of(&form, &contest), ContestBody::of(&contest), place]), json!(flags))
+        (json!([FormBody::of(&form, &contest), ContestBody::of(&contest), place, is_short]), json!(flags))
     };
     let (inputs, expected): (Vec<Value>, Vec<Value>) = std::iter::repeat_with(&mut case).take(CASES).unzip();
     assert_eq!(Vec::from_iter(broken), RULES, "the cases must break every rule");

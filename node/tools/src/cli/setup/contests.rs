@@ -31,6 +31,7 @@ use crate::data::encode_contest;
 /// The public reasons of changes for which the operator has given none.
 const NEW_VOTE: &str = "Pemungutan suara baru";
 const STATION_LIST: &str = "Sesuai daftar TPS";
+const CHOICE: &str = "Pilihan penyelenggara";
 
 #[derive(Debug, Args)]
 pub(super) struct Flags {
@@ -38,6 +39,10 @@ pub(super) struct Flags {
     /// | whole: desa tanpa TPS memang tidak punya; part: daftar ini sampel. Bawaan: menurut desanya
     #[arg(long, value_name = "WHICH")]
     coverage: Option<Claim>,
+    /// Officers send only votes, invalid votes and a photo; =false returns to the whole form
+    /// | Petugas hanya mengirim suara, suara tidak sah, dan foto; =false kembali ke formulir lengkap
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    short_form: Option<bool>,
     /// With other candidates or a later day: close the stored contest, and open one without votes
     /// | Bila calonnya lain atau harinya lebih akhir: menutup kontes tersimpan, dan membuka kontes tanpa suara
     #[arg(long, conflicts_with_all = ["votes_follow", "mistyped_day"])]
@@ -51,6 +56,7 @@ impl Flags {
     pub(super) fn chosen(upload: &commands::Election) -> Self {
         Self {
             coverage: upload.is_whole.map(|is_whole| if is_whole { Claim::Whole } else { Claim::Part }),
+            short_form: upload.short_form,
             new_vote: upload.difference == commands::Difference::NewVote,
             correction: CorrectionFlags::chosen(upload.difference, &upload.reason),
         }
@@ -207,6 +213,8 @@ impl<'a> Changes<'a> {
             }
             amendments.push(AmendmentEntry::SetCoverage { contest: id.clone(), coverage: extent.coverage });
             defined.add(self.amend(STATION_LIST, amendments).await?);
+            let form = |short_form| AmendmentEntry::SetShortForm { contest: id.clone(), short_form };
+            defined.add(self.amend(CHOICE, self.flags.short_form.map(form).into_iter().collect()).await?);
             if matches!(vote, Vote::After(_)) && !self.replaces_stations() {
                 let contest = contests::stored(self.client, id).await?;
                 self.leave_out(&contest, &self.stations.unlisted, output).await?;

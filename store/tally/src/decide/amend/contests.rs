@@ -110,27 +110,29 @@ pub(super) fn retire(
             return Err(Obstacle::CodeTaken.into());
         }
         define_contest::decide(edit.case, edit.caller, draft, successor)?;
-        keep_disqualified(edit, draft, before, successor);
+        keep_status(edit, draft, before, successor);
     }
     set_status(edit, draft, before, true, successor_id)?;
     Ok(CHANGED)
 }
 
-/// Copies the disqualifications of a retired contest to its successor.
-fn keep_disqualified(edit: Edit<'_>, draft: &mut Draft, before: &Contest, successor: &Contest) {
+/// Copies the disqualifications of a retired contest to its successor, and the choice of the short form.
+fn keep_status(edit: Edit<'_>, draft: &mut Draft, before: &Contest, successor: &Contest) {
     let mut disqualified = Vec::new();
     for old in &before.options {
         let Some(mark) = before.disqualification(&old.id) else { continue };
         let is_same = |new: &&ContestOption| new.id == old.id && same_name(&new.name, &old.name);
         disqualified.extend(successor.options.iter().find(is_same).map(|_| mark.clone()));
     }
-    if disqualified.is_empty() {
+    let short_form = before.status.short_form;
+    if disqualified.is_empty() && !short_form {
         return;
     }
     let changes = disqualified.iter().filter_map(|mark| option_change(&mark.option, true)).collect();
     let index = edit.case.place.index;
     let spare_per_mille = successor.spares_at(edit.case.ledger.level);
-    let status = ContestStatus { index, disqualified, spare_per_mille, ..ContestStatus::default() };
+    let status =
+        ContestStatus { index, disqualified, spare_per_mille, short_form, ..ContestStatus::default() };
     draft.put(
         RowKey::Contest(successor.id),
         Row::Contest(Contest { index, status, ..successor.clone() }.into()),
@@ -206,5 +208,21 @@ pub(super) fn set_disqualified(
     }
     edit.record(draft, Subject::Contest(id), option_change(option, disqualified).into_iter().collect());
     draft.put(RowKey::Contest(id), Row::Contest(Contest { status, ..before.clone() }.into()));
+    Ok(CHANGED)
+}
+
+pub(super) fn set_short_form(
+    edit: Edit<'_>,
+    draft: &mut Draft,
+    id: ContestId,
+    short_form: bool,
+) -> CommandResult {
+    let before = stored(edit, id)?;
+    let [old, new] = [before.status.short_form, short_form].map(|value| Some(value.to_string()));
+    let Some(change) = ValueChange::of("short_form", old, new) else { return Ok(UNCHANGED) };
+    closing::check_open(edit.case, before)?;
+    let status = ContestStatus { index: edit.case.place.index, short_form, ..before.status.clone() };
+    draft.put(RowKey::Contest(id), Row::Contest(Contest { status, ..before.clone() }.into()));
+    edit.record(draft, Subject::Contest(id), [change].into());
     Ok(CHANGED)
 }

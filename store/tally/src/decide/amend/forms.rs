@@ -14,7 +14,7 @@ use crate::decide::error::{Contradiction, Stop};
 use crate::decide::rights::Caller;
 use crate::decide::sums::SumsChange;
 use crate::decide::tallying::{Target, undone_report};
-use crate::flag::{Flag, RuleSet, Severity, VOTER_LIST_DIFFERS};
+use crate::flag::{Flag, RuleSet, Severity, VOTER_LIST_DIFFERS, VOTES_MISS_REGISTER};
 use crate::ids::AccountId;
 use crate::neighbourhood::NeighbourForm;
 use crate::region::StationCode;
@@ -24,8 +24,8 @@ use crate::station::{CountKind, Event, EventKind, ImportMark, Station, Tally, Ta
 
 use super::edit::Edit;
 
-/// Checks the form again against rule R16 (voter list differs from the register), using the data in `station`. Returns
-/// the updated form.
+/// Checks the form again against the rules that read the register (R16, R29), using the data in `station`. Returns the
+/// updated form.
 pub(in crate::decide) fn reevaluated(
     draft: &Draft,
     contest: &Contest,
@@ -34,15 +34,15 @@ pub(in crate::decide) fn reevaluated(
 ) -> Tally {
     let circumstances = Circumstances { level: draft.ledger.level, ..Circumstances::default() };
     let found = rules::check_in(&before.form, contest, station, circumstances);
-    let mut flags: Vec<Flag> =
-        before.flags.iter().filter(|flag| flag.rule != VOTER_LIST_DIFFERS).cloned().collect();
-    flags.extend(found.into_iter().filter(|flag| flag.rule == VOTER_LIST_DIFFERS));
+    let reads_register = |flag: &Flag| [VOTER_LIST_DIFFERS, VOTES_MISS_REGISTER].contains(&flag.rule);
+    let mut flags: Vec<Flag> = before.flags.iter().filter(|flag| !reads_register(flag)).cloned().collect();
+    flags.extend(found.into_iter().filter(reads_register));
     flags.sort_by_key(|flag| flag.rule);
     let holds = |flag: &Flag| flag.severity == Severity::Hold;
-    let r16_holds = |flags: &[Flag]| flags.iter().any(|flag| flag.rule == VOTER_LIST_DIFFERS && holds(flag));
-    // Rule R16 does not put a form on hold if an official has certified the form, or has already released it from an
-    // R16 hold.
-    let newly_held = r16_holds(&flags) && !r16_holds(&before.flags) && before.certified.is_none();
+    let register_holds = |flags: &[Flag]| flags.iter().any(|flag| reads_register(flag) && holds(flag));
+    // These rules do not put a form on hold if an official has certified the form, or has already released it from
+    // their hold.
+    let newly_held = register_holds(&flags) && !register_holds(&before.flags) && before.certified.is_none();
     let held_by_rule = newly_held || (before.held_by_rule && flags.iter().any(holds));
     Tally { held_by_rule, flags, ..before.clone() }.settled()
 }
@@ -101,7 +101,7 @@ fn append(
     Ok(Tally { events, index: place.index, at: edit.case.now, ..tally })
 }
 
-/// Evaluates R16 again for a station's form after the station's number of registered voters has changed.
+/// Evaluates R16 and R29 again for a station's form after the station's number of registered voters has changed.
 pub(in crate::decide) fn reevaluate(
     edit: Edit<'_>,
     draft: &mut Draft,

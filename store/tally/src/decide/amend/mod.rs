@@ -38,6 +38,9 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, amendment: &Amendment) -
         Amendment::SetLeftOut { contest, station, left_out } => {
             coverage::set_left_out(edit, draft, *contest, *station, *left_out)
         }
+        Amendment::SetShortForm { contest, short_form } => {
+            contests::set_short_form(edit, draft, *contest, *short_form)
+        }
         Amendment::WithdrawStation { station, merged_into } => {
             stations::withdraw(edit, draft, *station, *merged_into)
         }
