@@ -59,6 +59,8 @@ pub struct Election {
     pub is_whole: Option<bool>,
     /// Whether officers send the short form; `None` changes nothing.
     pub short_form: Option<bool>,
+    /// Whether to keep the count private; false changes nothing.
+    pub is_private: bool,
     pub difference: Difference,
     /// The public reason of a correction.
     pub reason: String,

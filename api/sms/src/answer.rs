@@ -68,7 +68,7 @@ pub enum Rejection {
     Replaceable {
         /// The stored revision.
         revision: u32,
-        /// The stored votes, in ballot order.
+        /// The stored votes, in ballot order; empty in a private count.
         votes: Vec<u32>,
         /// The number of invalid votes on the stored form.
         invalid: Option<u32>,
@@ -162,7 +162,7 @@ impl Rejection {
     pub fn text(&self) -> String {
         let opening = if *self == Self::Unknown { "" } else { "DITOLAK. " };
         let without_votes = if let Self::Replaceable { revision, .. } = self {
-            format!("TPS ini sudah punya angka lain. {}", replace_hint(*revision))
+            Self::Replaceable { revision: *revision, votes: Vec::new(), invalid: None }.explanation()
         } else if matches!(self, Self::Sum { .. }) {
             "Jumlah suara tidak sama dengan angka terakhir. Cocokkan tiap angka dengan C.Hasil, lalu kirim ulang.".to_owned()
         } else {
@@ -198,6 +198,7 @@ impl Rejection {
                 let sum = sum_of(votes) + u64::from(*invalid);
                 return format!("Suara {} dan tidak sah {invalid} berjumlah {sum}, bukan {total}. Cocokkan tiap angka dengan C.Hasil, lalu kirim ulang.", join_with_spaces(votes));
             }
+            Self::Replaceable { revision, votes, .. } if votes.is_empty() => return format!("TPS ini sudah punya angka lain. {}", replace_hint(*revision)),
             Self::Replaceable { revision, votes, invalid } => return format!("Yang tercatat: suara {}{}. {}", join_with_spaces(votes), invalid_votes(*invalid), replace_hint(*revision)),
             Self::Rules(rules) => return format!("Formulir perlu dikonfirmasi dengan alasan dan foto. Buka aplikasi saat ada internet, atau hubungi PPK. {}", join_with_spaces(rules)).trim_end().to_owned(),
         };

@@ -60,10 +60,14 @@ pub async fn of_session(queries: &dyn Queries, session: SessionId) -> Result<Cal
 /// Whether the bearer token or the back office's cookie names a live session in this node's own state. It never waits,
 /// and may be out of date, so it must grant no right.
 pub(crate) fn has_local_session(queries: &dyn Queries, headers: &HeaderMap) -> bool {
-    let id = bearer(headers).or_else(|| token::session_of(cookie(headers, SESSION_COOKIE)?));
-    id.is_some_and(|id| {
+    named_session(headers).is_some_and(|id| {
         matches!(queries.local().and_then(|view| find(&*view, id, queries.now())), Ok(Some(_)))
     })
+}
+
+/// The session that the bearer token or the back office's cookie names.
+pub(crate) fn named_session(headers: &HeaderMap) -> Option<SessionId> {
+    bearer(headers).or_else(|| token::session_of(cookie(headers, SESSION_COOKIE)?))
 }
 
 fn bearer(headers: &HeaderMap) -> Option<SessionId> {

@@ -37,8 +37,13 @@ fn check_moves(amendments: &[(Amendment, String)]) -> Result<(), Problem> {
 }
 
 pub(super) async fn amend(request: DefineRequest) -> Result<Response, Problem> {
-    let amendments = amendments::AmendmentsBody::parse(&request.body)?;
+    let mut amendments = amendments::AmendmentsBody::parse(&request.body)?;
     check_moves(&amendments)?;
+    for (amendment, _) in &mut amendments {
+        if let Amendment::KeepPrivate(key) = amendment {
+            getrandom::fill(key).map_err(|_| Problem::new(Code::Internal))?;
+        }
+    }
     let part = |(offset, (amendment, reason))| Part {
         command: Command::Amend { amendment, reason },
         list: "amendments",

@@ -77,7 +77,10 @@ async fn open_stream(state: HandlerState, params: Params, request: Request) -> R
     let place = state.api.0.events.take(address)?;
     // Wait until this node's data is as fresh as the client requested, so that the stream does not start with older
     // data.
-    drop(state.view(options).await?);
+    if state.view(options).await?.ledger()?.master_data.is_private() {
+        // All clients of a region share one stream, so the back office gets none either.
+        return Err(Problem::with_detail(Code::Forbidden, texts::count_private()));
+    }
     let leaving = state.api.0.leaving.subscribe();
     let begun = state.api.0.publisher.follow(contest, region).await?;
     let (index, confirmed, follower) = begun.ok_or_else(missing)?;

@@ -45,6 +45,7 @@ mod own;
 mod own_credentials;
 mod params;
 mod precheck;
+mod privacy;
 pub(crate) mod public;
 mod readiness;
 mod reading;

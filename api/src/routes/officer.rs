@@ -13,7 +13,7 @@ use axum::response::{IntoResponse as _, Response};
 use tally::command::{Command, Item};
 
 use super::envelope::envelope;
-use super::{Api, HandlerState, Listener, access, dispatch, lapor};
+use super::{Api, HandlerState, Listener, access, dispatch, lapor, privacy};
 use crate::auth::{self, Caller};
 
 pub(crate) fn router(api: &Api) -> Router {
@@ -22,6 +22,7 @@ pub(crate) fn router(api: &Api) -> Router {
         let queries = Arc::clone(&state.ports().queries);
         routes
             .fallback(move |request: Request| api_site::web::fallback(queries, request))
+            .layer(from_fn_with_state(state.clone(), privacy::guard))
             .layer(from_fn_with_state(state.clone(), authenticated))
             .layer(from_fn_with_state(state.clone(), envelope))
     };

@@ -18,7 +18,7 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 
 use super::envelope::envelope;
-use super::{Api, ApiState, HandlerState, Listener, dispatch, downloads, events, lapor};
+use super::{Api, ApiState, HandlerState, Listener, dispatch, downloads, events, lapor, privacy};
 
 pub(crate) fn router(api: &Api) -> Router {
     let state = HandlerState::new(api, Listener::Public);
@@ -28,6 +28,7 @@ pub(crate) fn router(api: &Api) -> Router {
         .merge(pages(api))
         .merge(lapor::redirects(&state))
         .fallback(move |request: Request| api_site::web::fallback(queries, request))
+        .layer(from_fn_with_state(state.clone(), privacy::guard))
         .layer(from_fn_with_state(state.clone(), limit_per_address))
         // The readiness check is exempt from the per-address limit, because a proxy may use up that limit with its
         // other requests.

@@ -154,6 +154,7 @@ pub(super) async fn status(State(state): State<HandlerState>, params: Params) ->
         rehearsal: master_data.rehearsal.map(|rehearsal| rehearsal.index),
         rehearsal_ended_at: master_data.rehearsal_ended_at.map(api_contract::dto::text::time),
         poll_begins_at: master_data.phases.poll_begins_at.map(api_contract::dto::text::time),
+        private: master_data.is_private(),
         demo: api_contract::demo::notice(&ledger),
         public_url: for_officers.then(|| view.public_url().to_owned()),
         common_url: state.api.0.common_url.clone().filter(|_| for_officers),

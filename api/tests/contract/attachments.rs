@@ -15,7 +15,7 @@ use super::world::{Reply, STATION, World, column, download, form, raw, refused, 
 
 const UPLOAD: &str = "/api/v1/attachments";
 
-fn image_as(format: ImageFormat, shade: u8) -> Vec<u8> {
+pub(crate) fn image_as(format: ImageFormat, shade: u8) -> Vec<u8> {
     let pixels = RgbImage::from_pixel(24, 16, image::Rgb([shade, 90, 10]));
     let mut bytes = std::io::Cursor::new(Vec::new());
     DynamicImage::from(pixels).write_to(&mut bytes, format).expect("an image");

@@ -34,6 +34,7 @@ mod master;
 mod node;
 mod ops;
 mod pacing;
+mod private_count;
 mod readiness;
 mod reads;
 mod rights;

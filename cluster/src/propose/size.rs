@@ -49,6 +49,8 @@ fn work_share(command: &Command) -> usize {
             | Amendment::SetCoverage { .. }
             | Amendment::SetLeftOut { .. }
             | Amendment::SetShortForm { .. }
+            | Amendment::KeepPrivate(_)
+            | Amendment::OpenCount
             | Amendment::DissolveRegion { .. }
             | Amendment::RestoreRegion(_)
             | Amendment::BeginRehearsal => 0,

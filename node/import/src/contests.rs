@@ -143,5 +143,7 @@ pub async fn stored(client: &Client, id: &str) -> Result<Contest, Failure> {
     let page = client.find::<ContestPage>(&path).await?.map(|page| page.value);
     // The identifier may belong to a whole election rather than a contest. An election accepts no forms.
     let page = page.filter(|page| page.election.as_deref() != Some(id)).ok_or_else(missing)?;
-    as_stored(&page.contest)
+    let mut contest = as_stored(&page.contest)?;
+    contest.status.short_form = page.short_form;
+    Ok(contest)
 }

@@ -11,6 +11,7 @@ use std::time::Duration;
 use api_contract::dto::results::{ResultChild, ResultsPage};
 use api_contract::dto::status::Status;
 use node_setup::failure::Failure;
+use node_setup::text;
 use serde::Serialize;
 use tally::region::RegionCode;
 use tokio::time::Instant;
@@ -219,6 +220,12 @@ impl Publication {
     /// Reads the cluster's status and contests from a node that is not behind the published version.
     async fn begin(&mut self) -> Result<RoundInputs, Failure> {
         let status = self.source.status().await?;
+        if status.private {
+            return Err(Failure::precondition(text!(
+                "hitungan ini belum dibuka; jalankan `rakit count open` dahulu",
+                "this count is private; run `rakit count open` first"
+            )));
+        }
         let origin =
             Origin { cluster: &status.cluster, epoch: status.epoch, history: status.history.as_deref() };
         let ancestry = match self.base.as_ref().filter(|base| base.manifest.state.origin().is_same(origin)) {

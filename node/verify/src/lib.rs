@@ -12,6 +12,7 @@ mod encoding;
 pub mod finding;
 mod html;
 mod json;
+pub mod kept;
 mod markup;
 pub mod pages;
 pub mod replay;

@@ -26,6 +26,7 @@ use transparency::totals::Sums;
 use transparency::unknown::is_unknown;
 
 use super::finding::{AuditError, Finding, FindingKind};
+use super::kept::KeptCheckpoint;
 use super::pages::{Numbers, RowPlace};
 use super::signed::SignedCheckpoint;
 use super::site::{IN_FLIGHT_MAX, Site};
@@ -61,6 +62,11 @@ struct StationLog {
 }
 
 impl StationLog {
+    /// The revision of the station's form, and whether it is in the sums.
+    fn adds(self) -> Option<(u32, bool)> {
+        self.state.map(|state| (self.revision, state != TallyState::Held))
+    }
+
     /// What this station adds (0 or 1) to three counters of its region: all forms, certified forms and partial forms.
     fn counts(self) -> [u64; 3] {
         let has_form = self.state.is_some();
@@ -88,6 +94,7 @@ struct Bundle {
 pub struct Replay {
     /// The site under verification must show every log entry up to this log time.
     pub deadline: LogTime,
+    pub kept: Option<KeptCheckpoint>,
     recount: Recount,
     contests: BTreeMap<ContestId, LoggedContest>,
     /// The root hash of each full bundle. These are the hashes in tile level 1.
@@ -294,6 +301,9 @@ impl Replay {
                 }
                 self.push(entry, form).map_err(|error| form_fault(site, position, &entry, error))?;
             }
+            if let Some(kept) = &mut self.kept {
+                kept.reach(self.recount.size(), || self.recount.head());
+            }
             if self.size().is_multiple_of(FULL_WIDTH.into()) {
                 self.bundle_roots.push(root(&leaves));
             }
@@ -312,12 +322,15 @@ impl Replay {
         self.recount.push(checked)?;
         let shares_after = shares_of(&self.recount, entry.contest, entry.station);
         let station = logged.stations.entry(entry.station).or_default();
-        let before = station.counts();
+        let (before, added_before) = (station.counts(), station.adds());
         *station = StationLog {
             state: (entry.kind != EventKind::Withdrawal).then_some(entry.state),
             revision: entry.revision,
             is_partial: form.first().map_or(station.is_partial, |parts| *parts != ALL_PARTS),
         };
+        if let Some(kept) = self.kept.as_mut().filter(|_| station.adds() != added_before) {
+            kept.note_change(self.recount.size(), (entry.contest, entry.station), added_before.is_some());
+        }
         for region in entry.station.village().ancestry() {
             let log = logged.regions.entry(region).or_default();
             (log.index, log.at) = (entry.index, entry.at);

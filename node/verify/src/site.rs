@@ -286,6 +286,10 @@ impl Site {
             StatusCode::OK => Ok(SiteResponse::Body { bytes: response.into_body(), etag, encoding }),
             StatusCode::NOT_MODIFIED => Ok(SiteResponse::Unchanged),
             StatusCode::NOT_FOUND | StatusCode::GONE => Ok(SiteResponse::Missing),
+            StatusCode::FORBIDDEN => Err(Failure::unavailable(text!(
+                "{name}: {path} dijawab 403; hitungannya belum dibuka untuk umum, atau URL situsnya salah",
+                "{name}: {path} was answered with 403; the count is still private, or else check the site's URL"
+            ))),
             status => Err(Failure::unavailable(text!(
                 "{name}: {path} dijawab {status}; periksa URL situsnya",
                 "{name}: {path} was answered with {status}; check the site's URL"

@@ -1,7 +1,7 @@
 //! Encodes rows that have extra fields. Feature level 4 adds an extra field to the ledger, regions, stations and
 //! contests. Level 9 adds one to accounts, and a second one to the ledger and contests. Level 10 adds one to the
 //! choice of storage and to events, and a third one to contests. Level 11 adds more to the ledger and to contests,
-//! and one to complaints.
+//! one to complaints, and a second one to events.
 //!
 //! Invariant: a row whose extra fields have their default values is written in format 1, so earlier releases can read
 //! it and get the same hash. Format 2 is format 1 followed by the first extra field. Format 3 is for rows that use the
@@ -12,10 +12,12 @@ use tally::contest::{Contest, ContestStatus};
 use tally::ids::LogTime;
 use tally::phases::Phases;
 use tally::row::Ledger;
+use tally::station::Event;
 
 use super::frame::{CodecError, Decode, Encode, Format, Stored, seal, unseal};
 use super::v1::{
-    ContestStatusV1, ContestStatusV2, ContestV1, DisqualificationV1, LedgerV1, MasterDataV1, PhasesV1,
+    ContestStatusV1, ContestStatusV2, ContestV1, DisqualificationV1, EventV1, ImportMarkV1, LedgerV1,
+    MasterDataV1, PhasesV1,
 };
 
 pub(super) fn seal_extended<S: Encode, F: Default + PartialEq, X: Encode + Stored<F>>(
@@ -103,6 +105,21 @@ pub(super) fn unseal_contest(frame: &[u8]) -> Result<Contest, CodecError> {
     row.status.disqualified = marks.restore()?;
     row.status.spare_per_mille = spares;
     Ok(row)
+}
+
+pub(super) fn seal_event(row: &Event) -> Vec<u8> {
+    match row.salt {
+        None => seal_extended::<_, _, Option<ImportMarkV1>>(EventV1::of(row), &row.import),
+        Some(salt) => seal(Format::RowV3, &(EventV1::of(row), Option::<ImportMarkV1>::of(&row.import), salt)),
+    }
+}
+
+pub(super) fn unseal_event(frame: &[u8]) -> Result<Event, CodecError> {
+    if row_format(frame) != Format::RowV3 {
+        return unseal_extended::<Event, EventV1, _, Option<ImportMarkV1>>(frame, |row| &mut row.import);
+    }
+    let (row, import, salt) = unseal::<(EventV1, Option<ImportMarkV1>, [u8; 16])>(Format::RowV3, frame)?;
+    Ok(Event { import: import.restore()?, salt: Some(salt), ..row.restore()? })
 }
 
 /// The format of a row, from its first byte. An unknown byte is treated as format 1, and the format check later rejects

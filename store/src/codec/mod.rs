@@ -24,7 +24,7 @@ use tally::outcome::Answer;
 use tally::region::Region;
 use tally::removed::RemovedForm;
 use tally::row::{Row, RowKey};
-use tally::station::{Event, Station};
+use tally::station::Station;
 use tally::storage::StorageChoice;
 
 pub(crate) use entry::decode_entry;
@@ -42,7 +42,8 @@ pub(crate) use meta::{
 pub(crate) use meta::{encode_log_id, encode_vote};
 
 use extended::{
-    row_format, seal_contest, seal_extended, seal_ledger, unseal_contest, unseal_extended, unseal_ledger,
+    row_format, seal_contest, seal_event, seal_extended, seal_ledger, unseal_contest, unseal_event,
+    unseal_extended, unseal_ledger,
 };
 use frame::{Decode, Format, Stored, seal, unseal};
 
@@ -79,7 +80,7 @@ pub fn encode_row(row: &Row) -> Vec<u8> {
         Row::Username(row) | Row::Import(row) => seal(Format::RowV1, &row.0),
         Row::Session(row) => seal(Format::RowV1, &v1::SessionV1::of(row)),
         Row::Tally(row) | Row::SetAside(row) => seal(Format::RowV1, &v1::TallyV1::of(row)),
-        Row::Event(row) => seal_extended::<_, _, Option<v1::ImportMarkV1>>(v1::EventV1::of(row), &row.import),
+        Row::Event(row) => seal_event(row),
         Row::Aggregate(row) => seal(Format::RowV1, &v1::AggregateV1::of(row)),
         Row::Change(row) | Row::Attachment(row) | Row::Confirmation(row) | Row::Withdrawn(row) => {
             seal(Format::RowV1, &v1::ChangeV1::of(row))
@@ -142,11 +143,7 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
         RowKey::Username(_) => Row::Username(row_v1::<u64, _>(bytes)?),
         RowKey::Session(_) => Row::Session(row_v1::<v1::SessionV1, _>(bytes)?),
         RowKey::Tally(..) => Row::Tally(row_v1::<v1::TallyV1, _>(bytes)?),
-        RowKey::Event(..) => {
-            Row::Event(unseal_extended::<Event, v1::EventV1, _, Option<v1::ImportMarkV1>>(bytes, |row| {
-                &mut row.import
-            })?)
-        }
+        RowKey::Event(..) => Row::Event(unseal_event(bytes)?),
         RowKey::Aggregate(..) => Row::Aggregate(row_v1::<v1::AggregateV1, _>(bytes)?),
         RowKey::Change(..) => Row::Change(row_v1::<v1::ChangeV1, _>(bytes)?),
         RowKey::Request(..) => Row::Request(row_v1::<v1::RequestRecordV1, _>(bytes)?),

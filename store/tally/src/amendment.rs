@@ -9,6 +9,7 @@ use alloc::vec::Vec;
 use crate::contest::{Contest, PartialCoverage};
 use crate::ids::{ContestId, LogTime};
 use crate::phases::{PHASES_LEVEL, Phases};
+use crate::privacy::SaltKey;
 use crate::region::{RegionCode, StationCode};
 
 pub use crate::contest::ContestStatus;
@@ -70,11 +71,22 @@ pub enum Amendment {
     SetLeftOut { contest: ContestId, station: StationCode, left_out: bool },
     /// Chooses whether officers send the short form or the whole one. Stored forms stay as they are.
     SetShortForm { contest: ContestId, short_form: bool },
+    /// Keeps the whole count private. No open contest may have a real form.
+    KeepPrivate(SaltKey),
+    /// Opens a private count to the public.
+    OpenCount,
 }
 
 impl Amendment {
     pub const fn level_required(&self) -> u32 {
-        if matches!(self, Self::SetCoverage { .. } | Self::SetLeftOut { .. } | Self::SetShortForm { .. }) {
+        if matches!(
+            self,
+            Self::SetCoverage { .. }
+                | Self::SetLeftOut { .. }
+                | Self::SetShortForm { .. }
+                | Self::KeepPrivate(_)
+                | Self::OpenCount
+        ) {
             PHASES_LEVEL
         } else if matches!(self, Self::SetDisqualified { .. }) {
             DISQUALIFICATION_LEVEL
@@ -128,6 +140,8 @@ pub enum Obstacle {
     ClosedForGood,
     /// The station cannot be left out of the contest, because it has a form there.
     StationHasForm,
+    /// The count cannot become private: the public has seen its forms.
+    CountPublic,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -184,6 +198,10 @@ pub struct Rehearsal {
 }
 
 impl MasterData {
+    pub const fn is_private(&self) -> bool {
+        self.phases.salt_key.is_some()
+    }
+
     /// Whether the forms of a rehearsal are being removed.
     pub fn clearing(&self) -> bool {
         self.rehearsal.is_some_and(|rehearsal| rehearsal.cleared_index.is_some())

@@ -49,6 +49,7 @@ pub mod organiser;
 pub mod outcome;
 pub mod phases;
 mod principal;
+pub mod privacy;
 pub mod query;
 pub mod region;
 pub mod removed;

@@ -36,6 +36,7 @@ impl Entry {
             index: event.index,
             at: event.at,
             digest: event.digest,
+            salt: event.salt,
             photos: Self::photos_hash(&event.attachments),
         }
     }

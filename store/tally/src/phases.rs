@@ -4,6 +4,7 @@
 //! and its removal touches no other form.
 
 use crate::ids::LogTime;
+use crate::privacy::SaltKey;
 
 /// From this feature level on, the poll day ends a rehearsal, a closed contest never changes, and a contest knows what it
 /// covers.
@@ -32,6 +33,8 @@ pub struct Phases {
     pub removed_last_at: LogTime,
     /// The removed forms with a lower number still have to be compared with their poll day.
     pub unchecked: u64,
+    /// Set while the count is private.
+    pub salt_key: Option<SaltKey>,
 }
 
 impl Phases {

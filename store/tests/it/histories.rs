@@ -18,7 +18,7 @@ const SEEDS_WITH_TEXTS: u32 = 480;
 /// Length of a random script in 32-byte blocks. It gives about 150 log entries.
 const SCRIPT_BLOCKS: u32 = 48;
 /// The number of command kinds. Each form step, amendment and transparency log command counts as a separate kind.
-const COMMAND_KINDS: usize = 60;
+const COMMAND_KINDS: usize = 62;
 
 pub(crate) fn script(level: u32, seed: u32) -> Vec<u8> {
     let block = |number: u32| Sha256::digest([level, seed, number].map(u32::to_be_bytes).concat());

@@ -243,6 +243,7 @@ fn phases_and_coverage_match_golden_bytes() {
         amend(Amendment::SetCoverage { contest: ppwp(), coverage }),
         amend(Amendment::SetLeftOut { contest: ppwp(), station: third, left_out: true }),
         amend(Amendment::SetShortForm { contest: ppwp(), short_form: true }),
+        amend(Amendment::KeepPrivate([7; 32])),
     ];
     let submission =
         tally::station::Submission { form: sample::form(&[90, 70, 40], 3, 50), ..Default::default() };
@@ -267,12 +268,12 @@ fn phases_and_coverage_match_golden_bytes() {
         world.entry(principal, vec![item(command)]);
     }
     let is_new = |key: &RowKey| {
-        matches!(key, RowKey::Ledger | RowKey::Contest(_))
+        matches!(key, RowKey::Ledger | RowKey::Contest(_) | RowKey::Event(..))
             || *key >= RowKey::PastRegion(RegionCode::NATION, 0)
     };
     let mut rows: Vec<_> = world.model.rows().clone().into_iter().collect();
     rows.retain(|(key, _)| is_new(key));
-    assert_eq!(rows.len(), 2 + 5 + 4, "five past regions, and one row of each other kind");
+    assert_eq!(rows.len(), 3 + 5 + 4, "five past regions, and one row of each other kind");
     let obstacles = [
         Obstacle::BeforePoll,
         Obstacle::CountOpening,
@@ -280,10 +281,12 @@ fn phases_and_coverage_match_golden_bytes() {
         Obstacle::NewVote,
         Obstacle::ClosedForGood,
         Obstacle::StationHasForm,
+        Obstacle::CountPublic,
     ];
     let answers = obstacles
         .map(|obstacle| Answer { outcome: Outcome::Refused(Refusal::Obstructed(obstacle)), replay: false });
-    golden_values("phases-v1", &[proposal(1, new.map(item).into())], &answers, &rows);
+    let proposed = new.into_iter().chain([amend(Amendment::OpenCount)]).map(item).collect();
+    golden_values("phases-v1", &[proposal(1, proposed)], &answers, &rows);
 }
 
 #[test]

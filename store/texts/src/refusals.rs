@@ -104,6 +104,10 @@ catalog! {
     closed_for_good():
         "Pemilihan ini tidak dapat dibuka lagi: TPS-nya sudah berubah, atau latihan pemilihan berikutnya sedang berjalan.",
         "This contest cannot open again: its stations have changed, or the next election's rehearsal runs.";
+    count_public(): "Hitungan ini tidak dapat dirahasiakan lagi: formulir sungguhannya sudah terbuka untuk umum.",
+        "This count cannot become private: its real forms are public already.";
+    count_private(): "Hitungan ini belum dibuka untuk umum. Hasilnya hanya dapat dibaca dengan akun meja petugas.",
+        "This count is private. Only an account of the back office reads its results.";
     station_has_form(): "TPS ini sudah mempunyai formulir pemilihan ini. Minta pengesah menahan formulir itu.",
         "This station has a form of this contest. Have a certifier hold that form.";
     rehearsal_ending(): "Formulir latihan sedang dihapus. Kirim lagi setelah `rakit rehearsal end` selesai.",

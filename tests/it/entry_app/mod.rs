@@ -156,6 +156,18 @@ async fn receipts_and_pages_are_verified_in_the_browser() {
 
 #[tokio::test]
 #[ignore = "needs a browser and clamd"]
+async fn volunteers_count_in_private_and_an_outsider_verifies_it_later() {
+    let scanner = Clamd::start().await.unwrap();
+    let cluster = cluster(vec![scanner.setting()]).await;
+    let mut settings = settings(&cluster);
+    settings["public"] = cluster.nodes().iter().map(|node| node.public.as_str()).collect();
+    settings["program"] = json!(path_of("rakit"));
+    settings["folder"] = json!(cluster.folder());
+    browser::play(cluster, "volunteers", &settings).await;
+}
+
+#[tokio::test]
+#[ignore = "needs a browser and clamd"]
 async fn every_app_screen_is_accessible() {
     play("looks").await;
 }

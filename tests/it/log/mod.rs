@@ -2,6 +2,7 @@
 
 mod forgeries;
 mod go_client;
+mod kept;
 mod random_edits;
 mod releases;
 mod resigned;

@@ -65,6 +65,33 @@ async fn governor_from_one_city_is_a_partial_count_and_keeps_its_stations() {
 }
 
 #[tokio::test]
+async fn private_count_with_short_forms_stays_so_until_it_is_opened() {
+    let (place, _node) = started(NAMED).await;
+    let said = place.ok(&setup(-1, "--private --short-form")).await;
+    assert!(said.contains("Results are private") && said.contains("the short form"), "{said}");
+    send(&place, MAYOR, 141).await;
+    for flags in ["--json --private --short-form", "--json"] {
+        assert_eq!(place.rakit(&setup(-1, flags)).await.expect_code(0).json()["changed"], 0);
+    }
+    assert_eq!(results(&place, MAYOR, "1374").await["code"], "forbidden");
+    for (command, words) in [("publish --dir arsip", "count open"), ("export pkwkk-1374 1374", "is private")]
+    {
+        let refused = place.rakit(command).await;
+        assert!(refused.stderr.contains(words), "{refused:?}");
+    }
+
+    place.ok("count open --reason selesai --yes").await;
+    let page = results(&place, MAYOR, "1374").await;
+    assert_eq!(json!([page["totals"]["valid"], page["short_form"]]), json!([161, true]));
+    let refused = place.rakit("count keep-private --reason lagi").await;
+    assert!(refused.stderr.contains("cannot become private"), "{refused:?}");
+    let refused = place.rakit(&setup(-1, "--private")).await.expect_code(5);
+    assert!(refused.stderr.contains("Nothing was stored"), "{refused:?}");
+    place.ok(&setup(-1, "--short-form=false")).await;
+    assert_eq!(results(&place, MAYOR, "1374").await["short_form"], Value::Null);
+}
+
+#[tokio::test]
 async fn corrected_poll_day_opens_the_count_with_the_forms_since_then() {
     let (place, _node) = started(NAMED).await;
     place.ok(&setup(7, "")).await;

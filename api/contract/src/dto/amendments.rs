@@ -5,6 +5,7 @@ use tally::amendment::{Amendment, Withdrawal};
 use tally::command::{NAME_BYTES_MAX, REASON_BYTES_MAX};
 use tally::contest::PartialCoverage;
 use tally::ids::ContestId;
+use tally::privacy::SaltKey;
 use tally::region::RegionCode;
 use utoipa::ToSchema;
 
@@ -95,13 +96,17 @@ pub enum AmendmentEntry {
         /// The station's code.
         station: String,
     },
-    /// Chooses the form that officers send. Needs feature level 11.
+    /// Chooses the short form. Needs feature level 11.
     SetShortForm {
         /// The contest.
         contest: String,
-        /// True for votes and invalid votes only; false for the whole form.
+        /// False for the whole form.
         short_form: bool,
     },
+    /// Keeps all results private. Needs feature level 11.
+    KeepPrivate,
+    /// Opens a private count to the public.
+    OpenCount,
     /// Excludes a station and its forms from the count.
     WithdrawStation {
         /// Its code.
@@ -219,7 +224,7 @@ impl Closure {
 /// `body!` does not support enums.
 type Action = (&'static str, &'static [&'static str], fn(&BodyField<'_>) -> Option<Amendment>);
 
-const ACTIONS: [Action; 16] = [
+const ACTIONS: [Action; 18] = [
     ("correct_contest", &["definition"], |entry| {
         contests::definition(&entry.get("definition")).map(Amendment::CorrectContest)
     }),
@@ -240,6 +245,9 @@ const ACTIONS: [Action; 16] = [
         let (contest, short_form) = contest_id(entry).zip(entry.get("short_form").flag())?;
         Some(Amendment::SetShortForm { contest, short_form })
     }),
+    // The node that takes the request chooses the key.
+    ("keep_private", &[], |_| Some(Amendment::KeepPrivate(SaltKey::default()))),
+    ("open_count", &[], |_| Some(Amendment::OpenCount)),
     ("withdraw_station", &["station", "merged_into"], |entry| {
         let merged_into = entry.get("merged_into").optional().station();
         Some(Amendment::WithdrawStation { station: entry.get("station").station()?, merged_into })

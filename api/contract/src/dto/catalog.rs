@@ -83,7 +83,7 @@ pub struct ContestPage {
     pub election: Option<String>,
     /// Maximum number of photos per form at the cluster's feature level.
     pub photos_max: usize,
-    /// Whether officers send only votes, invalid votes and a photo. Omitted if false.
+    /// Whether officers send short forms.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub short_form: bool,
     /// Whether the contest is retired. Omitted if false.

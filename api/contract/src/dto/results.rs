@@ -201,7 +201,7 @@ pub struct ResultsPage {
     pub as_of: AsOf,
     /// Counting progress.
     pub progress: Progress,
-    /// Whether officers send short forms, which count as `partial`. Omitted if false.
+    /// Whether officers send short forms, which count as `partial`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub short_form: bool,
     /// Names, votes and shares, in ballot order.

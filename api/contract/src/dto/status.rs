@@ -43,6 +43,9 @@ pub struct Status {
     /// When the earliest poll day of the open contests begins. Earlier forms are practice, and a rehearsal ends then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub poll_begins_at: Option<String>,
+    /// Whether only the back office reads results.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub private: bool,
     /// A notice that the numbers are synthetic. Present only in a demo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub demo: Option<String>,
@@ -115,6 +118,7 @@ impl From<Cluster> for Status {
             rehearsal: None,
             rehearsal_ended_at: None,
             poll_begins_at: None,
+            private: false,
             demo: None,
             public_url: None,
             common_url: None,

@@ -34,5 +34,6 @@ pub(super) fn obstacle_message(obstacle: Obstacle) -> texts::Message {
         Obstacle::NewVote => texts::new_vote(),
         Obstacle::ClosedForGood => texts::closed_for_good(),
         Obstacle::StationHasForm => texts::station_has_form(),
+        Obstacle::CountPublic => texts::count_public(),
     }
 }

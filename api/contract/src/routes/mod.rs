@@ -3,7 +3,8 @@
 //! Invariant: every route of the three listeners has exactly one row, except for HTML pages and their files.
 //!
 //! To add a route, write its row in `public.rs`, `officer.rs` or `ops.rs`. The compiler then asks for its handler in
-//! `api/src/routes/dispatch.rs`. The `Allow` header lists the methods of a path in the order of their rows.
+//! `api/src/routes/dispatch.rs`. The `Allow` header lists the methods of a path in the order of their rows. While a
+//! count is private, a route admits only the back office, unless its row names another [`WhilePrivate`].
 
 mod examples;
 mod officer;
@@ -20,7 +21,7 @@ pub use ops::{OpsCall, TransferBody};
 pub use parameters::{Parameter, Parameters, Place, Values};
 pub use public::PublicCall;
 pub(crate) use route::register;
-pub use route::{Access, Body, Content, Listener, Listeners, Register, Reply, Route, Verb};
+pub use route::{Access, Body, Content, Listener, Listeners, Register, Reply, Route, Verb, WhilePrivate};
 pub use topic::{Topic, topics};
 
 /// The header that ties a step to the state of the form that a page showed.
@@ -58,8 +59,13 @@ pub fn access_at(listener: Listener, path: &str) -> impl Iterator<Item = (Verb, 
     rows.filter_map(move |route| Some((route.verb, route.access(listener)?)))
 }
 
+/// The row of a request. `path` is written as in the table.
+pub fn route_of(path: &str, method: &Method) -> Option<&'static Route> {
+    let method = if method == Method::HEAD { Method::GET } else { method.clone() };
+    Operation::all().map(Operation::route).find(|route| route.path == path && route.verb.method() == method)
+}
+
 /// The access that a listener requires for a request; `None` if it has no such operation.
 pub fn access(listener: Listener, path: &str, method: &Method) -> Option<Access> {
-    let method = if method == Method::HEAD { Method::GET } else { method.clone() };
-    access_at(listener, path).find(|(verb, _)| verb.method() == method).map(|(_, access)| access)
+    route_of(path, method)?.access(listener)
 }

@@ -46,29 +46,29 @@ const STEP: Body = body::<StepBody>(r#"{"reason": "Sudah dicocokkan dengan C.Has
 routes! {
     /// The operations that the `officer` listener serves and `public` does not.
     pub enum OfficerCall {
-        SignIn: Post "/api/v1/session", SIGN_IN, [OPTIONAL_KEY, APP],
+        SignIn: Post "/api/v1/session", SIGN_IN + Open, [OPTIONAL_KEY, APP],
             body::<SignInBody>(r#"{"username": "petugas-gambir", "password": "ganti kata sandi ini"}"#)
             => [json::<SignedIn>(201)],
             "Sign in | Masuk",
             "Send password or code, and totp if the account has a second factor. The token is valid on every node.";
-        SignOut: Delete "/api/v1/session", TOKEN, [KEY] => [status(204)],
+        SignOut: Delete "/api/v1/session", TOKEN + Open, [KEY] => [status(204)],
             "Sign out | Keluar", "Revokes this token on every node.";
-        GetOwnAccount: Get "/api/v1/me", TOKEN, [FRESHNESS] => [page::<Account>()],
+        GetOwnAccount: Get "/api/v1/me", TOKEN + Open, [FRESHNESS] => [page::<Account>()],
             "Own account | Akun sendiri", "Name, role and scope of the token's owner.";
-        ListOwnStations: Get "/api/v1/me/stations", TOKEN, [FRESHNESS, OF_CONTEST, PAGING] => [page::<OwnStations>()],
+        ListOwnStations: Get "/api/v1/me/stations", TOKEN + Open, [FRESHNESS, OF_CONTEST, PAGING] => [page::<OwnStations>()],
             "Own stations | TPS sendiri", "The stations in the account's scope, with each form's state and revision.";
-        ChangePassword: Post "/api/v1/me/password", TOKEN, [KEY],
+        ChangePassword: Post "/api/v1/me/password", TOKEN + Open, [KEY],
             body::<PasswordBody>(r#"{"current": "kata sandi yang lama", "password": "kata sandi yang baru"}"#)
             => [status(204)],
             "Change the password | Ganti kata sandi", "Send current if the account has a password.";
-        OfferSecondFactor: Post "/api/v1/me/totp", TOKEN, [] => [json::<SecondFactorOffer>(200)],
+        OfferSecondFactor: Post "/api/v1/me/totp", TOKEN + Open, [] => [json::<SecondFactorOffer>(200)],
             "Get a secret for a second factor | Minta rahasia faktor kedua",
             "The secret takes effect only after the PUT.";
-        EnableSecondFactor: Put "/api/v1/me/totp", TOKEN, [KEY],
+        EnableSecondFactor: Put "/api/v1/me/totp", TOKEN + Open, [KEY],
             body::<SecondFactorBody>(r#"{"secret": "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", "totp": "287082"}"#)
             => [status(204)],
             "Enable the second factor | Pasang faktor kedua", "Send the secret from the POST and a current code.";
-        DisableSecondFactor: Delete "/api/v1/me/totp", TOKEN, [KEY], body::<SecondFactorBody>(r#"{"totp": "287082"}"#)
+        DisableSecondFactor: Delete "/api/v1/me/totp", TOKEN + Open, [KEY], body::<SecondFactorBody>(r#"{"totp": "287082"}"#)
             => [status(204)],
             "Disable the second factor | Cabut faktor kedua", "Send a current, unused code.";
 
@@ -76,16 +76,16 @@ routes! {
             => [page::<Forms>()],
             "Forms by state and flag | Formulir menurut keadaan dan tanda",
             "Without region: the account's scope. Follow next until it is null.";
-        PutTally: Put "/api/v1/tallies/{contest}/{station}", TOKEN, [KEY, PRECONDITION, SHOWN, RESEND],
+        PutTally: Put "/api/v1/tallies/{contest}/{station}", TOKEN + Open, [KEY, PRECONDITION, SHOWN, RESEND],
             body::<TallyBody>(examples::FORM) => [json::<Accepted>(200), json::<Accepted>(201)],
             "Report or correct a form | Laporkan atau koreksi formulir",
             "A first report sends If-None-Match, a correction If-Match. A receipt means that a majority of nodes has \
              stored the form.";
-        SubmitBatch: Post "/api/v1/batches", TOKEN, [REPLAYS, MINIMAL, OF_IMPORT], body::<BatchBody>(examples::BATCH)
+        SubmitBatch: Post "/api/v1/batches", TOKEN + Open, [REPLAYS, MINIMAL, OF_IMPORT], body::<BatchBody>(examples::BATCH)
             => [json::<BatchResults>(200)],
             "Report many forms | Banyak formulir sekaligus",
             "Not a transaction. Each item has its own key and result; check them all.";
-        AddAttachments: Post "/api/v1/tallies/{contest}/{station}/photos", TOKEN, [KEY, REVISION, RESEND],
+        AddAttachments: Post "/api/v1/tallies/{contest}/{station}/photos", TOKEN + Open, [KEY, REVISION, RESEND],
             body::<PhotosBody>(examples::ATTACHMENTS) => [json::<Moved>(200)],
             "Add photos | Susulkan foto", "Adds uploaded attachments. The form's numbers stay.";
         HoldTally: Post "/api/v1/tallies/{contest}/{station}/holds", TOKEN, [KEY, REVISION, SHOWN], STEP
@@ -104,7 +104,7 @@ routes! {
             body::<ReviewBody>(examples::FORM) => [json::<Reviewed>(200)],
             "Second reading | Pembacaan kedua",
             "Send the numbers as read from the photo. The node compares them with the form.";
-        UploadAttachment: Post "/api/v1/attachments", TOKEN, [], Body { content: ATTACHMENT, example: "" }
+        UploadAttachment: Post "/api/v1/attachments", TOKEN + Open, [], Body { content: ATTACHMENT, example: "" }
             => [json::<Uploaded>(201)],
             "Upload a photo or scan | Unggah foto atau pindaian",
             "Send the file as it is, with its Content-Type or application/octet-stream. Name the returned sha256 in \
@@ -113,16 +113,16 @@ routes! {
             body::<WithdrawalBody>(examples::WITHDRAWAL) => [status(204)],
             "Withdraw a photo or scan | Tarik foto atau pindaian",
             "Deletes the file permanently. Its hash stays in the form's history. For admins.";
-        GetRequest: Get "/api/v1/requests/{key}", TOKEN, [FRESHNESS, OF_ACCOUNT] => [page::<RequestFound>()],
+        GetRequest: Get "/api/v1/requests/{key}", TOKEN + Open, [FRESHNESS, OF_ACCOUNT] => [page::<RequestFound>()],
             "Outcome of a request | Jawaban atas satu permintaan",
             "The stored outcome for an Idempotency-Key. 404 if the key is unknown.";
-        ListImportedForms: Get "/api/v1/imports/{import}", TOKEN, [FRESHNESS, PAGING] => [page::<ImportedForms>()],
+        ListImportedForms: Get "/api/v1/imports/{import}", TOKEN + Open, [FRESHNESS, PAGING] => [page::<ImportedForms>()],
             "Forms of an import | Formulir dari satu impor", "Shows whether each form can be undone. For super admins.";
-        ConfirmForms: Post "/api/v1/imports/{import}/confirmations", TOKEN, [], body::<DigestsBody>(examples::DIGESTS)
+        ConfirmForms: Post "/api/v1/imports/{import}/confirmations", TOKEN + Open, [], body::<DigestsBody>(examples::DIGESTS)
             => [json::<ConfirmedForms>(200)],
             "Confirm unchanged forms | Konfirmasi formulir yang tidak berubah",
             "Records that the import has these forms too, and stores no form. Safe to repeat. For super admins.";
-        UndoImport: Post "/api/v1/imports/{import}/undo", TOKEN, [PAGING],
+        UndoImport: Post "/api/v1/imports/{import}/undo", TOKEN + Open, [PAGING],
             body::<UndoBody>(r#"{"reason": "Berkas yang dimuat keliru"}"#) => [json::<ImportedForms>(200)],
             "Undo one page of an import | Batalkan satu halaman impor",
             "Safe to repeat. Follow next until it is null. For super admins.";
@@ -146,17 +146,17 @@ routes! {
             "Withdraw a complaint's text | Tarik keterangan pelapor",
             "Erases the text permanently. The audit log keeps its hash.";
 
-        GetOwnSmsKey: Get "/api/v1/me/sms", TOKEN, [] => [json::<OwnSms>(200)],
+        GetOwnSmsKey: Get "/api/v1/me/sms", TOKEN + Open, [] => [json::<OwnSms>(200)],
             "SMS gateway number and own SMS key | Nomor gerbang SMS dan kunci SMS akun ini",
             "The entry app uses them to send forms by SMS.";
-        SubmitSms: Post "/api/v1/sms", TOKEN, [SMS_ORIGIN], body::<SmsBody>(examples::SMS) => [json::<SmsResult>(200)],
+        SubmitSms: Post "/api/v1/sms", TOKEN + Open, [SMS_ORIGIN], body::<SmsBody>(examples::SMS) => [json::<SmsResult>(200)],
             "Pass on an officer's SMS | Teruskan SMS seorang petugas",
             "For SMS gateways. A rejected message also gets 200; see outcome.";
-        ReportGateway: Put "/api/v1/sms/gateway", TOKEN, [], body::<GatewayReport>(examples::GATEWAY_REPORT)
+        ReportGateway: Put "/api/v1/sms/gateway", TOKEN + Open, [], body::<GatewayReport>(examples::GATEWAY_REPORT)
             => [status(204)],
             "Report an SMS gateway's state | Laporkan keadaan gerbang SMS",
             "For SMS gateways. Only this node keeps the report, in memory.";
-        ListGateways: Get "/api/v1/sms/gateways", TOKEN, [] => [json::<Gateways>(200)],
+        ListGateways: Get "/api/v1/sms/gateways", TOKEN + Open, [] => [json::<Gateways>(200)],
             "SMS gateways and rejected messages | Keadaan gerbang SMS dan pesan yang ditolak",
             "The last report of each gateway. For admins and auditors.";
 
@@ -210,7 +210,7 @@ routes! {
             => [json::<Defined>(200)],
             "Amend master data, or begin or end a rehearsal | Ubah data induk, atau atur latihan",
             "The reason enters the public history. For super admins.";
-        DryRun: Post "/api/v1/dry-runs", TOKEN, [], body::<DryRunBody>(examples::DRY_RUN) => [status(200), status(204)],
+        DryRun: Post "/api/v1/dry-runs", TOKEN + Open, [], body::<DryRunBody>(examples::DRY_RUN) => [status(200), status(204)],
             "Try requests without storing | Uji coba tanpa menyimpan",
             "For master data, batches and releases. The response is that of the first refused request, or of the \
              last. Its receipts are void. 204 if the list is empty.";
@@ -229,7 +229,7 @@ routes! {
         StartRescan: Post "/api/v1/attachments/rescan", TOKEN_OR_ADMIN, [] => [json::<Rescanned>(202)],
             "Rescan this node's attachments | Periksa ulang semua lampiran simpul ini",
             "The virus scan runs in the background. For admins.";
-        JoinCluster: Post "/api/v1/cluster/join", INVITED, [JOIN_STEP], body::<JoinBody>(examples::JOIN)
+        JoinCluster: Post "/api/v1/cluster/join", INVITED + Open, [JOIN_STEP], body::<JoinBody>(examples::JOIN)
             => [json::<JoinAnswer>(200), status(202)],
             "Ask to join, as an invited node | Simpul baru meminta bergabung, dengan rahasia undangannya",
             "202 until the operator answers.";

@@ -31,16 +31,16 @@ const EVERY_LISTENER: Listeners = &[
 
 routes! {
     pub enum PublicCall {
-        ListContests: Get "/api/v1/contests", READ, [FRESHNESS] => [page::<Contests>()],
+        ListContests: Get "/api/v1/contests", READ + Open, [FRESHNESS] => [page::<Contests>()],
             "All contests | Pemilihan",
             "All contests with their options. This list is large; the catalog lists them by place.";
-        GetContest: Get "/api/v1/contests/{contest}", READ, [FRESHNESS] => [page::<ContestPage>()],
+        GetContest: Get "/api/v1/contests/{contest}", READ + Open, [FRESHNESS] => [page::<ContestPage>()],
             "One contest with its options | Satu pemilihan dengan pilihannya",
             "Includes disqualified options and the limit on photos.";
-        GetBallots: Get "/api/v1/ballots/{place}", READ, [FRESHNESS] => [page::<BallotChoices>()],
+        GetBallots: Get "/api/v1/ballots/{place}", READ + Open, [FRESHNESS] => [page::<BallotChoices>()],
             "Ballots of a region or station | Surat suara di satu wilayah atau TPS",
             "The contests that are held there, by kind.";
-        ListCatalog: Get "/api/v1/catalog/{place}", READ, [FRESHNESS, OF_KIND, RETIRED, PAGING]
+        ListCatalog: Get "/api/v1/catalog/{place}", READ + Open, [FRESHNESS, OF_KIND, RETIRED, PAGING]
             => [page::<CatalogPage>()],
             "Constituencies of a region or station | Daftar dapil di satu wilayah atau TPS", "Sorted by id, in pages.";
         GetSeats: Get "/api/v1/seats/{contest}/{region}", READ, [FRESHNESS] => [page::<SeatsPage>()],
@@ -62,15 +62,15 @@ routes! {
             => [page::<AmendmentHistory>()],
             "Amendments of a region or station | Riwayat perubahan satu wilayah atau TPS",
             "Each change of master data, with its reason.";
-        GetRegion: Get "/api/v1/regions/{region}", READ, [FRESHNESS] => [page::<RegionPage>()],
+        GetRegion: Get "/api/v1/regions/{region}", READ + Open, [FRESHNESS] => [page::<RegionPage>()],
             "A region and its children | Wilayah dan isinya",
             "The region with the regions or stations directly below it.";
         GetResults: Get "/api/v1/results/{contest}/{region}", READ, [FRESHNESS] => [page::<ResultsPage>()],
             "Results of a region | Hasil satu wilayah",
             "Names, votes and shares, with the totals of each child. Wait next_poll_ms before the next read.";
-        GetStation: Get "/api/v1/stations/{station}", READ, [FRESHNESS] => [page::<StationPage>()],
+        GetStation: Get "/api/v1/stations/{station}", READ + OwnStation, [FRESHNESS] => [page::<StationPage>()],
             "A station | TPS", "The station with the state of its form in each contest.";
-        GetTally: Get "/api/v1/stations/{station}/{contest}", READ, [FRESHNESS] => [page::<TallyPage>()],
+        GetTally: Get "/api/v1/stations/{station}/{contest}", READ + OwnStation, [FRESHNESS] => [page::<TallyPage>()],
             "A station's form | Formulir satu TPS", "Numbers, flags, photos and history of the form for one contest.";
         ListStationComplaints: Get "/api/v1/stations/{station}/complaints", READ, [FRESHNESS]
             => [page::<StationComplaints>()],
@@ -92,23 +92,23 @@ routes! {
             "A region's results as a file | Hasil satu wilayah sebagai berkas",
             "Formats: csv, xlsx, pdf, json, cdf.json, people.csv, people.xlsx, stations.csv. 503 while a large file \
              is prepared; retry after Retry-After.";
-        GetOrganiser: Get "/api/v1/organiser", READ, [FRESHNESS] => [page::<OrganiserPage>()],
+        GetOrganiser: Get "/api/v1/organiser", READ + Open, [FRESHNESS] => [page::<OrganiserPage>()],
             "Who runs the count | Penyelenggara", "Name, contact, logo and the words for officers.";
-        GetStatus: Get "/api/v1/status", READ, [FRESHNESS] => [page::<Status>()],
+        GetStatus: Get "/api/v1/status", READ + Open, [FRESHNESS] => [page::<Status>()],
             "State of the cluster | Keadaan klaster", "Nodes, feature level and a running rehearsal.";
-        GetOpenApi: Get "/openapi.json", READ, [] => [status(200)],
+        GetOpenApi: Get "/openapi.json", READ + Open, [] => [status(200)],
             "This document | Uraian ini", "The OpenAPI 3.1 document of this node's release.";
-        DownloadAttachment: Get "/api/v1/attachments/{sha256}", READ, [FRESHNESS]
+        DownloadAttachment: Get "/api/v1/attachments/{sha256}", READ + OwnStation, [FRESHNESS]
             => [reply(200, ATTACHMENT), status(302), status(404), status(410)],
             "Photo or scan of a form | Foto atau pindaian formulir",
             "Only attachments of accepted forms. 302 leads to a CDN; 410 if withdrawn.";
-        GetReadiness: Get "/readyz", EVERY_LISTENER, [] => [text(200), text(503)],
+        GetReadiness: Get "/readyz", EVERY_LISTENER + Open, [] => [text(200), text(503)],
             "Readiness | Siap", "Whether this listener is ready. At ops: public and officer, with each check.";
 
-        GetCheckpoint: Get "/log/checkpoint", OPEN, [] => [text(200)],
+        GetCheckpoint: Get "/log/checkpoint", OPEN + Open, [] => [text(200)],
             "Checkpoint of the transparency log | Checkpoint log transparansi",
             "The newest checkpoint that a majority has signed. 404 if there is none yet.";
-        GetLogKeys: Get "/log/keys", OPEN, [] => [text(200)],
+        GetLogKeys: Get "/log/keys", OPEN + Open, [] => [text(200)],
             "Keys of the log | Daftar kunci log", "The nodes' keys and the quorum that the newest checkpoint names.";
         GetSignedTotals: Get "/log/totals", OPEN, [] => [text(200)],
             "Checkpoint with totals | Checkpoint dengan jumlah suara",
@@ -123,7 +123,7 @@ routes! {
             "Not signed. Compare each form's digest with its entry.";
         GetLogOptions: Get "/log/contests/{contest}", OPEN, [] => [text(200)],
             "Option ids of a contest | Id pilihan satu pemilihan", "One id per line, in the order of a form's votes.";
-        GetReceipt: Get "/log/receipts/{contest}/{station}/{revision}", OPEN, [] => [text(200)],
+        GetReceipt: Get "/log/receipts/{contest}/{station}/{revision}", OPEN + OwnStation, [] => [text(200)],
             "Proof of a form's revision | Bukti satu revisi formulir",
             "Follows C2SP tlog-proof. 503 until a checkpoint covers it.";
         GetCosignedReceipt: Get "/log/receipts/{contest}/{station}/{revision}/cosigned", OPEN, [] => [text(200)],

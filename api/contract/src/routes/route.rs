@@ -40,6 +40,17 @@ pub enum Access {
     Operator(OperatorRole),
 }
 
+/// The callers that an operation of the `public` and `officer` listeners admits while the count is private.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum WhilePrivate {
+    /// Accounts of the back office. A row that names no rule has this one.
+    BackOffice,
+    /// Also the officers of the station in the path, or of the station whose form has the attachment.
+    OwnStation,
+    /// The same callers as in a public count. The operation shows no votes, or only those that the caller has sent.
+    Open,
+}
+
 /// An HTTP method. `Get` also serves HEAD.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Verb {
@@ -148,6 +159,7 @@ pub struct Route {
     /// In the router's syntax: `{name}` takes one segment, `{*name}` all the rest.
     pub path: &'static str,
     pub listeners: Listeners,
+    pub while_private: WhilePrivate,
     /// The route's query parameters and headers. A path parameter is listed only if it overrides its default
     /// definition.
     pub declared: &'static [Parameters],
@@ -221,15 +233,17 @@ impl Route {
 /// Defines an enum of operations, and the row of each:
 ///
 /// ```text
-/// Id: Verb "/path", LISTENERS, [PARAMETERS], body => [replies], "Summary | Ringkasan", "Description.";
+/// Id: Verb "/path", LISTENERS + WhilePrivate, [PARAMETERS], body => [replies], "Summary | Ringkasan", "Description.";
 /// ```
 ///
-/// The body is optional.
+/// The rule for a private count and the body are optional.
 macro_rules! routes {
+    (@private) => { $crate::routes::route::WhilePrivate::BackOffice };
+    (@private $rule:ident) => { $crate::routes::route::WhilePrivate::$rule };
     (@body) => { None };
     (@body $body:expr) => { Some($body) };
     ($(#[$attribute:meta])* pub enum $name:ident {$(
-        $id:ident: $verb:ident $path:literal, $listeners:ident, [$($declared:ident),*] $(, $body:expr)?
+        $id:ident: $verb:ident $path:literal, $listeners:ident $(+ $rule:ident)?, [$($declared:ident),*] $(, $body:expr)?
             => [$($reply:expr),*], $summary:literal, $description:literal;
     )*}) => {
         $(#[$attribute])*
@@ -255,6 +269,7 @@ macro_rules! routes {
                             verb: $crate::routes::route::Verb::$verb,
                             path: $path,
                             listeners: $listeners,
+                            while_private: routes!(@private $($rule)?),
                             declared: &[$($crate::routes::parameters::$declared),*],
                             body: routes!(@body $($body)?),
                             replies: &[$($reply),*],

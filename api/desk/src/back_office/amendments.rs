@@ -74,6 +74,10 @@ pub(super) async fn contest_page(Path(id): Path<String>, visitor: Visitor) -> Re
     );
     let mut sections = vec![Section::new("", vec![Block::pairs(pairs), recap])];
     let frame = Frame::signed_in(&contest.name, &visitor);
+    if visitor.client.status().await?.value.private {
+        let text = "Hasil, formulir, dan foto semua pemilihan menjadi terbuka untuk umum. Ini tidak dapat dibatalkan.";
+        sections.push(step(&address, ("umumkan", "Buka hitungan untuk umum"), text, Vec::new()));
+    }
     if page.retired {
         sections.push(step(
             &address,
@@ -129,6 +133,7 @@ pub(super) async fn amend_contest(
         "batalkan" => AmendmentEntry::DisqualifyOption { contest, option: option()?, reason: None },
         "pulihkan" => AmendmentEntry::ReinstateOption { contest, option: option()? },
         "tutup" => AmendmentEntry::RetireContest { contest, successor: None },
+        "umumkan" => AmendmentEntry::OpenCount,
         "buka" => AmendmentEntry::RestoreContest { contest },
         _ => return Err(Failure::unreadable()),
     };

@@ -37,6 +37,8 @@ const COVERAGES: [(&str, &str); 3] = [
     ("lengkap", "Lengkap: desa tanpa TPS memang tidak punya"),
     ("sebagian", "Sebagian: daftar ini sampel"),
 ];
+const READERS: [(&str, &str); 2] =
+    [("", "Jangan ubah; pada pemasangan baru: umum"), ("ya", "Hanya meja petugas, sampai hitungan dibuka")];
 const FORMS: [(&str, &str); 3] = [
     ("", "Jangan ubah; pada pemilihan baru: lengkap"),
     ("lengkap", "Lengkap: semua kotak C.Hasil"),
@@ -97,6 +99,7 @@ fn election(post: &FilePost) -> Result<Election, Failure> {
         columns,
         is_whole: Some(text("cakupan")).filter(|name| !name.is_empty()).map(|name| name == "lengkap"),
         short_form: Some(text("formulir")).filter(|name| !name.is_empty()).map(|name| name == "ringkas"),
+        is_private: !text("rahasia").is_empty(),
         difference: difference.map(|(difference, ..)| *difference).unwrap_or_default(),
         reason: text("alasan"),
     })
@@ -181,6 +184,7 @@ fn confirmation(posted: &FormPost, file: impl Fn(&str) -> Option<Vec<u8>>) -> Se
     fields.extend([
         Field::choice("cakupan", "Cakupan daftar TPS", &COVERAGES, posted.text("cakupan")),
         Field::choice("formulir", "Formulir yang diisi petugas", &FORMS, posted.text("formulir")),
+        Field::choice("rahasia", "Yang boleh melihat hasil", &READERS, posted.text("rahasia")),
         Field::choice("beda", "Kalau berbeda dari yang sudah dimuat", &differences, posted.text("beda")),
         Field::new("alasan", "Alasan koreksi", Kind::Text)
             .optional()

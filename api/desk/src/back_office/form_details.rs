@@ -31,7 +31,7 @@ pub(super) async fn load(visitor: &Visitor, contest: &str, station: &str) -> Res
     let answer = visitor.client.read::<TallyPage>(path).await?;
     let title = format!("{} \u{2013} {}", station.name, contest.name);
     let frame = Frame::signed_in(&title, visitor).read_at(answer.node, answer.index);
-    let is_short = short_form && answer.value.form.as_ref().is_none_or(paper::is_partial);
+    let is_short = short_form && answer.value.form.as_ref().is_none_or(paper::is_short);
     let boxes = if is_short { Boxes::Short } else { Boxes::All };
     Ok(FormDetails { contest, boxes, station, tally: answer.value, frame })
 }

@@ -98,6 +98,10 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     if visitor.is(&["sms_gateway"]) {
         return Ok(gateway_page(&visitor));
     }
+    let status = visitor.client.read::<Status>("/api/v1/status?consistency=local").await?.value;
+    if status.private && visitor.is(&["officer"]) {
+        return Ok(Frame::signed_in("Ringkasan", &visitor).page(vec![officer_section()]));
+    }
     let region = region_of(&visitor.account.scope);
     let (mut node, mut index) = (None, None);
     let mut rows = Vec::new();
@@ -130,12 +134,14 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         waiting.blocks.push(Block::link("/meja/sahkan", "Cari formulir untuk disahkan"));
     }
     let mut sections = vec![waiting, Section::new("Kemajuan", blocks)];
-    let status = visitor.client.read::<Status>("/api/v1/status?consistency=local").await?;
-    sections.extend(status.value.resent.map(resent_section));
+    sections.extend(status.resent.map(resent_section));
+    if status.private {
+        let text = "Hitungan belum dibuka untuk umum. Hanya akun meja petugas yang dapat membaca hasilnya.";
+        sections
+            .insert(0, Section::new("", vec![Block::text(text), Block::link("/", "Lihat halaman hasil")]));
+    }
     if visitor.is(&["officer"]) {
-        let text = Block::text("Mengisi dan mengoreksi formulir dilakukan di aplikasi entri.");
-        let links = Block::link("/entri/", "Buka aplikasi entri");
-        sections.insert(0, Section::new("", vec![text, links]));
+        sections.insert(0, officer_section());
     }
     let unchecked = |failure: Failure| {
         Some((
@@ -148,6 +154,11 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         sections.insert(if has_failed && !visitor.is_demo { 0 } else { sections.len() }, section);
     }
     Ok(Frame::signed_in("Ringkasan", &visitor).read_at(node, index).page(sections))
+}
+
+fn officer_section() -> Section {
+    let text = Block::text("Mengisi dan mengoreksi formulir dilakukan di aplikasi entri.");
+    Section::new("", vec![text, Block::link("/entri/", "Buka aplikasi entri")])
 }
 
 fn resent_section(Resent { forms, corrections, photos }: Resent) -> Section {

@@ -31,6 +31,13 @@ pub(super) fn is_partial(form: &Form) -> bool {
     parts.contains(&true) || [form.valid, form.invalid, form.total].contains(&None)
 }
 
+/// Whether the form has its votes and their sums, and no other box.
+pub(super) fn is_short(form: &Form) -> bool {
+    let parts = form.by_box();
+    ["registered", "turnout", "ballots", "disabled"].into_iter().all(|part| parts[part].is_null())
+        && ![form.valid, form.invalid, form.total].contains(&None)
+}
+
 fn options(contest: &Contest) -> Vec<(String, String)> {
     let choices = ballot(&contest.options).into_iter();
     choices.map(|choice| (format!("/votes/{}", choice.option.id), choice.line())).collect()

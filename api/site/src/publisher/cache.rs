@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
 use api_contract::limits::NEXT_POLL_MS;
 use api_reads::elections;
-use api_reads::ports::{ConfirmationTime, Queries, ReadError};
+use api_reads::ports::{ConfirmationTime, Queries, ReadError, StateView};
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use tally::ids::ContestId;
@@ -106,13 +106,20 @@ impl Publisher {
     ) -> Result<Option<(u64, ConfirmationTime, Follower)>, ReadError> {
         let own = Arc::clone(self);
         let followed = tokio::task::spawn_blocking(move || {
-            let view = own.queries.local()?;
+            let view = own.public_view()?;
             let Some(known) = elections::find(&*view, &contest)? else { return Ok(None) };
             let Some(event) = Event::of(&*view, &known, region)? else { return Ok(None) };
             let follower = own.feeds.follow((contest, region), event).ok_or(ReadError::Overloaded)?;
             Ok(Some((view.index(), view.confirmed(), follower)))
         });
         followed.await.map_err(|error| ReadError::Store(error.to_string()))?
+    }
+
+    /// A view for a page or an event that all clients share. Fails while the count is private, also before a round has
+    /// noticed that.
+    pub(super) fn public_view(&self) -> Result<Arc<dyn StateView>, ReadError> {
+        let view = self.queries.local()?;
+        if view.ledger()?.master_data.is_private() { Err(ReadError::Stale) } else { Ok(view) }
     }
 
     /// The current status values that pages carry with the results: data freshness and the poll interval.

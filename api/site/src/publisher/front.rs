@@ -74,7 +74,8 @@ where
         if let Some(response) = self.publisher.hit(&request, |cached| !cached.is_fallback()) {
             return Either::Left(ready(Ok(response)));
         }
-        let source = Source::parse(request.uri().path());
+        let source =
+            Source::parse(request.uri().path()).filter(|_| !self.publisher.snapshot.load().is_private);
         let Some(source) = source.filter(|source| !source.bypasses_cache(request.uri().query())) else {
             return Either::Right(forward(self.routes.call(request)));
         };
@@ -129,7 +130,7 @@ async fn render(publisher: &Arc<Publisher>, path: &str, source: Source, is_kept:
         let _permit = permit;
         let round = own.demand.round();
         let conditions = own.conditions();
-        let view = own.queries.local()?;
+        let view = own.public_view()?;
         let rendered = source.render(&*view, conditions)?;
         // Before the first round, 0 would mean that no client has requested the page.
         let read = own.snapshot.load().round.max(1);

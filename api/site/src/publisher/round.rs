@@ -143,6 +143,7 @@ fn run_round(
     }
     state.pending.add(dirty, view.catalog());
     let current = publisher.snapshot.load_full();
+    let is_private = view.ledger().map_or(current.is_private, |ledger| ledger.master_data.is_private());
     let (failures, number) = (&publisher.failures, current.round + 1);
     failures.expire(number);
     if current.round == 0 || state.pending.all || state.before.all {
@@ -158,7 +159,7 @@ fn run_round(
         failures,
         number,
     };
-    let (pages, bytes) = round.pages(&current, demanded, more);
+    let (pages, bytes) = if is_private { Default::default() } else { round.pages(&current, demanded, more) };
     publisher.snapshot.store(Arc::new(Snapshot {
         pages,
         bytes,
@@ -167,7 +168,11 @@ fn run_round(
         moment: Moment::of(&*view),
         index: HeaderValue::from(view.index()),
         organiser: view.organiser().unwrap_or_else(|_| Arc::clone(&current.organiser)),
+        is_private,
     }));
+    if is_private {
+        publisher.feeds.close();
+    }
     publisher.feeds.renew(&*view, failures, number, |contest, region| {
         let subject = Subject::Region(contest, region);
         let everything = state.pending.all || state.before.all;
@@ -351,6 +356,10 @@ impl Round<'_> {
         let compresses =
             self.is_warm(read) && pages.get(&path).is_some_and(|before| before.page.is_compressed());
         let output = self.failures.contain(&path, self.number, || {
+            // The round may have failed to read the ledger.
+            if self.view.ledger()?.master_data.is_private() {
+                return Ok(None);
+            }
             let output = source.render(self.view, self.conditions)?;
             if let Some(output) = output.as_ref().filter(|_| compresses) {
                 output.page.compress();

@@ -119,6 +119,8 @@ pub(super) struct Snapshot {
     pub(super) index: HeaderValue,
     /// For the error pages, which must not wait for the store.
     pub(super) organiser: Arc<Organiser>,
+    /// A private count has no cached pages, because the cache asks for no session.
+    pub(super) is_private: bool,
 }
 
 impl Snapshot {
@@ -131,6 +133,7 @@ impl Snapshot {
             moment: Moment::default(),
             index: HeaderValue::from(0_u64),
             organiser: Arc::default(),
+            is_private: false,
         }
     }
 }

@@ -71,7 +71,13 @@ fn change_words(change: &ChangedValue) -> String {
     }
     let worded = matches!(
         field,
-        "status" | "coverage" | "partial_forms" | "short_form" | "photo_required" | "reason_required"
+        "status"
+            | "count"
+            | "coverage"
+            | "partial_forms"
+            | "short_form"
+            | "photo_required"
+            | "reason_required"
     );
     let value = |value: &Option<String>| match value.as_deref() {
         None => "kosong".to_owned(),
@@ -99,6 +105,9 @@ fn word(name: &str) -> &str {
         "reason_required" => "Alasan koreksi wajib",
         "coverage" => "Desa/kelurahan yang dihitung",
         "left_out" => "TPS yang tidak ikut",
+        "count" => "Hitungan",
+        "private" => "belum dibuka",
+        "public" => "terbuka untuk umum",
         "whole" => "semua",
         "status" => "Status",
         "successor" => "Pengganti",

@@ -19,6 +19,14 @@ pub fn not_found(queries: &dyn Queries) -> Response {
     with_status_404(&notice::NOT_FOUND.of(&organiser(queries)))
 }
 
+/// The page that a stranger gets in place of the results of a private count.
+pub fn private_count(queries: &dyn Queries) -> Response {
+    let mut response = with_status_404(&notice::PRIVATE_COUNT.of(&organiser(queries)));
+    *response.status_mut() = StatusCode::FORBIDDEN;
+    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response
+}
+
 /// The response for an unknown file of an app. No reader sees it, so it needs no organiser.
 pub(super) fn file_not_found() -> Response {
     static PAGE: LazyLock<Page> = LazyLock::new(|| Page::plain(Kind::Notice, notice::static_not_found()));

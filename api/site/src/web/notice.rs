@@ -75,6 +75,19 @@ pub(super) fn nothing_open(organiser: Arc<Organiser>, closed: &[(String, String)
     )
 }
 
+pub(super) static PRIVATE_COUNT: BrandedPage = BrandedPage::new(|organiser| {
+    let text = "Penyelenggara belum membuka hasilnya untuk umum. Simpan checkpoint dan daftar kuncinya: setelah hasil \
+                dibuka, keduanya membuktikan bahwa angka yang sudah masuk tidak diubah diam-diam.";
+    let links = [
+        ("/log/checkpoint", "Checkpoint bertanda tangan"),
+        ("/log/keys", "Daftar kunci"),
+        ("/entri/", "Petugas: isi formulir"),
+        ("/meja/", "Penyelenggara: masuk ke meja petugas"),
+    ];
+    let links = links.map(|(address, name)| (address.to_owned(), name.to_owned()));
+    Page::plain(Kind::Notice, render(organiser, "Hitungan belum dibuka", text, &links))
+});
+
 /// The node cannot answer now.
 pub(crate) static UNAVAILABLE: BrandedPage = BrandedPage::new(|organiser| {
     let text = "Server ini belum dapat menampilkan halaman itu. Muat ulang beberapa detik lagi.";

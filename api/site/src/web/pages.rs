@@ -104,6 +104,13 @@ pub fn public_pages(
         .with_state(Pages { trends, queries, cluster_status, conditions, search, walks })
 }
 
+/// Whether a route stays open while the count is private. `pattern` is its path as the router has it.
+pub fn has_no_votes(pattern: &str) -> bool {
+    ["/docs", "/status", "/citra/{contest}/{file}", "/entri"].contains(&pattern)
+        || ["/aset/", "/entri/"].iter().any(|folder| pattern.starts_with(folder))
+        || super::public_file(pattern).is_some()
+}
+
 pub fn asset_routes<S: Clone + Send + Sync + 'static>() -> Router<S> {
     let mut router = Router::new();
     for file in assets::PUBLIC_FILES.iter() {

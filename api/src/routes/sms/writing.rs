@@ -111,11 +111,13 @@ impl SmsWrite {
                 return Ok(Some(self.accepted(&receipt, event.state, revision, true, &view.site_url())));
             }
         }
-        let is_typed = self.request.is_none();
+        let (is_typed, is_private) = (self.request.is_none(), view.ledger()?.master_data.is_private());
         Err(rejected(match current.map(|tally| tally.form) {
             Some(form) if is_typed && !form.partial() => Rejection::WholeFormExists,
             _ if revision == self.revision => return Ok(None),
             _ if !is_typed => Rejection::Stale,
+            // The answer passes through the gateway, which has not seen a form that came another way.
+            Some(_) if is_private => Rejection::Replaceable { revision, votes: Vec::new(), invalid: None },
             Some(form) => {
                 Rejection::Replaceable { revision, votes: self.paper_votes(&form), invalid: form.invalid }
             }

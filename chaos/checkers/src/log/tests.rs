@@ -23,6 +23,7 @@ fn entries(count: u8) -> Vec<Entry> {
         index: number.into(),
         at: LogTime(0),
         digest: FormDigest([number; 32]),
+        salt: None,
         photos: None,
     };
     (1..=count).map(entry).collect()

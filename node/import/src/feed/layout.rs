@@ -195,7 +195,7 @@ impl Layout {
             places: Places::new(village, &mapping.villages),
             only: only.into_iter().zip(mapping.only.values().map(|value| normalised(value))).collect(),
             unknown: mapping.unknown.clone(),
-            computes_sums: mapping.compute_sums,
+            computes_sums: mapping.compute_sums || contest.status.short_form,
             names_columns,
             number_max: numbers.max().unwrap_or(0),
             options_to_check: if names_columns { Vec::new() } else { options },

@@ -148,6 +148,10 @@ enum Verb {
     /// | Berlatih dengan data induk sungguhan, tanpa bekas dalam hitungan
     #[command(subcommand)]
     Rehearsal(amend::rehearsal::Verb),
+    /// Keep the count private, or open it
+    /// | Merahasiakan hitungan, atau membukanya
+    #[command(subcommand)]
+    Count(amend::count::Verb),
     /// Download a region's results as CSV, workbook, PDF, JSON or NIST CDF
     /// | Mengambil hasil sebuah wilayah sebagai berkas: CSV, buku kerja, PDF, JSON, format NIST
     Export(export::Arguments),
@@ -258,6 +262,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
         Verb::Stations(verb) => amend::places::stations(&verb, &output),
         Verb::Regions(verb) => amend::places::regions(&verb, &output),
         Verb::Rehearsal(verb) => amend::rehearsal::run(&verb, &output),
+        Verb::Count(verb) => amend::count::run(&verb, &output),
         Verb::Export(arguments) => export::run(&arguments, &output),
         Verb::Accounts(verb) => accounts::run(&verb, &output),
         Verb::Publish(arguments) => publish::run(&arguments, program.site, &output),

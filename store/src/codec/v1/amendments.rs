@@ -28,6 +28,8 @@ choice! {
         12 => SetCoverage { contest: String, coverage: Option<PartialCoverageV1> },
         13 => SetLeftOut { contest: String, station: u64, left_out: bool },
         14 => SetShortForm { contest: String, short_form: bool },
+        15 => KeepPrivate(key: [u8; 32]),
+        16 => OpenCount,
     }
 }
 
@@ -64,6 +66,7 @@ choice! {
         19 => NewVote,
         20 => ClosedForGood,
         21 => StationHasForm,
+        22 => CountPublic,
     }
 }
 

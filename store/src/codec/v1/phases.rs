@@ -20,6 +20,7 @@ record! {
         removed: u64,
         removed_last_at: u64,
         unchecked: u64,
+        salt_key: Option<[u8; 32]>,
     }
 }
 

@@ -194,7 +194,7 @@ record! {
         reading: Option<Box<FormV1>>,
         differences: Vec<u16>,
         level: Option<u8>,
-    } without import
+    } without import, salt
 }
 
 choice! {

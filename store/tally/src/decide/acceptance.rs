@@ -19,6 +19,7 @@ use crate::outcome::{FormProblem, Refusal};
 use crate::region::StationCode;
 use crate::row::RowKey;
 use crate::rules::{self, Circumstances};
+use crate::state::RowError;
 use crate::station::{EventKind, Reading, Readings, Submission, Tally, TallyState};
 
 use super::draft::{Case, Draft};
@@ -51,7 +52,7 @@ pub(super) fn accept(
 ) -> CommandResult {
     let count_kind = phase::count_kind(case, found, submission.count_kind)?;
     check_submission(case, found, by, before, submission)?;
-    let neighbours = case.rows.neighbourhood(found.contest.id, found.station.code.village())?;
+    let neighbours = neighbours(case, found)?;
     let no_neighbours = Neighbourhood::default();
     let digest = form_digest(&submission.form, found.contest);
     let neighbour = NeighbourForm::of(found.station.code, &submission.form, &digest);
@@ -92,6 +93,17 @@ pub(super) fn accept(
     store(case, draft, found, by, before, accepted)
 }
 
+/// The forms of the village. A private count has none, because a flag of R25 or R26 would tell the officer about them.
+pub(super) fn neighbours<'a>(
+    case: &Case<'a>,
+    found: &TargetRows<'_>,
+) -> Result<Option<&'a Neighbourhood>, RowError> {
+    if case.ledger.master_data.is_private() {
+        return Ok(None);
+    }
+    case.rows.neighbourhood(found.contest.id, found.station.code.village())
+}
+
 /// Input of `accept_reading`: a reviewer's reading that differs from the stored form and that another reviewer has
 /// confirmed.
 pub(super) struct Acceptance<'a> {
@@ -111,7 +123,7 @@ pub(super) fn accept_reading(
     acceptance: Acceptance<'_>,
 ) -> CommandResult {
     let Acceptance { before, second, differences } = acceptance;
-    let neighbours = case.rows.neighbourhood(found.contest.id, found.station.code.village())?;
+    let neighbours = neighbours(case, found)?;
     let neighbour = NeighbourForm::of(found.station.code, &second.form, &second.digest);
     let circumstances = Circumstances {
         neighbours,
@@ -261,8 +273,19 @@ fn check_submission(
 }
 
 /// Refuses a reviewer's reading of a form if it contains impossible values.
-pub(super) fn check_reading(found: &TargetRows<'_>, by: &Account, form: &Form) -> Result<(), Refusal> {
-    refuse_if_any(form_problems(found, Parts::for_account(found.contest, by), form))
+pub(super) fn check_reading(
+    found: &TargetRows<'_>,
+    by: &Account,
+    stored: &Form,
+    form: &Form,
+) -> Result<(), Refusal> {
+    let mut problems = form_problems(found, Parts::for_account(found.contest, by), form);
+    if found.contest.status.short_form && problems.is_empty() {
+        // A short reading of a longer form would differ from it, and two would replace it.
+        let is_stored = |part: &Field| stored.parts_missing().all(|missing| missing != *part);
+        problems.extend(form.parts_missing().filter(is_stored).map(FormProblem::PartMissing));
+    }
+    refuse_if_any(problems)
 }
 
 /// The parts that a form must have.

@@ -14,7 +14,7 @@ use crate::outcome::{FormProblem, Refusal};
 use crate::rules::{self, Circumstances};
 use crate::station::{EventKind, Tally};
 
-use super::acceptance::attachment_elsewhere;
+use super::acceptance::{attachment_elsewhere, neighbours};
 use super::draft::{Case, Draft};
 use super::error::{CommandResult, DecideError};
 use super::rights::Caller;
@@ -67,7 +67,7 @@ fn flags_with_attachments(
         flags.iter().any(|flag| flag.rule == SAME_ELSEWHERE && flag.severity == Severity::Hold);
     if attachment_elsewhere || was_elsewhere {
         let circumstances = Circumstances {
-            neighbours: case.rows.neighbourhood(contest.id, station.code.village())?,
+            neighbours: neighbours(case, found)?,
             likeness: NeighbourForm::of(station.code, &before.form, &before.digest).likeness,
             attachment_elsewhere,
             ..Circumstances::default()

@@ -1,7 +1,7 @@
 //! `DefineStations`: defines or changes stations, and updates the counts of every region above them.
 //!
 //! Invariant: a withdrawn station never changes. From feature level 4 on, a change in a station's number of registered
-//! voters causes its stored forms to be checked again against rule R16 (voter list total).
+//! voters causes its stored forms to be checked again against the rules R16 and R29.
 
 use alloc::collections::BTreeMap;
 use alloc::string::ToString as _;

@@ -11,6 +11,7 @@ use crate::command::Header;
 use crate::ids::LogTime;
 use crate::log::FeedPosition;
 use crate::outcome::{DefinitionProblem, Refusal};
+use crate::privacy::{self, Salt};
 use crate::row::{Change, Ledger, Row, RowKey, RowMap, row_map};
 use crate::state::State;
 use crate::work::{self, BUDGET_LEVEL, ITEM_WORK_MAX, ROW_WORK};
@@ -126,6 +127,11 @@ impl Draft {
     /// Makes the publishers of static sites check every page in their next round, as a change of master data does.
     pub(super) const fn outdate_published_pages(&mut self, case: &Case<'_>) {
         self.ledger.master_data.index = case.place.index;
+    }
+
+    /// The salt of a new event; `None` in a public count.
+    pub(super) fn salt(&self, index: u64, item: u16) -> Option<Salt> {
+        self.ledger.master_data.phases.salt_key.map(|key| privacy::salt(&key, index, item))
     }
 
     pub(super) fn note(&mut self, event: AuditEvent) {

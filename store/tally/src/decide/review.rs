@@ -74,7 +74,7 @@ pub(super) fn decide(
     if before.author == by.id || second_reader == Some(by.id) || has_read(case, seen.target, before, by.id)? {
         return Err(Refusal::SamePerson.into());
     }
-    check_reading(&found, by, form)?;
+    check_reading(&found, by, &before.form, form)?;
     let digest = form_digest(form, found.contest);
     if digest != before.digest
         && let Some(second) = before.readings.differing().filter(|second| second.digest == digest)

@@ -197,6 +197,7 @@ pub(super) fn write(
         differences: remarks.differences,
         level: remarks.level,
         import: remarks.undo.or(written),
+        salt: draft.salt(case.place.index, case.place.item),
     };
     if case.header.principal.resends() && draft.ledger.master_data.rehearsal.is_none() {
         count_resent(case, draft, &event)?;

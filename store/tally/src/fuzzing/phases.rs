@@ -25,6 +25,8 @@ pub(super) fn next(script: &mut Script<'_>) -> Option<(Principal, Amendment)> {
             contest: ppwp(),
             coverage: flag.then_some(PartialCoverage { villages: choice.into(), villages_all: 200 }),
         },
+        _ if choice & 8 != 0 && flag => Amendment::KeepPrivate([choice; 32]),
+        _ if choice & 8 != 0 => Amendment::OpenCount,
         _ => Amendment::SetLeftOut {
             contest: ppwp(),
             station: station(script.choose(&sample::STATIONS)?),

@@ -8,12 +8,16 @@ use sha2::{Digest as _, Sha256};
 use tlog::tree::Hash;
 
 use crate::ids::{AttachmentId, ContestId, FormDigest, LogTime};
+use crate::privacy::Salt;
 use crate::region::StationCode;
 use crate::station::{EventKind, TallyState};
 
 const VERSION: u8 = 1;
-/// Maximum length of an encoded entry. An entry reaches it if it has the longest contest identifier and a photo hash.
-const BYTES_MAX: usize = 132;
+/// The version of an entry with a salt.
+const SALTED_VERSION: u8 = 2;
+/// Maximum length of an encoded entry. An entry reaches it if it has the longest contest identifier, a salt and a photo
+/// hash.
+const BYTES_MAX: usize = 148;
 
 /// One leaf of the log.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -32,6 +36,7 @@ pub struct Entry {
     pub index: u64,
     pub at: LogTime,
     pub digest: FormDigest,
+    pub salt: Option<Salt>,
     /// See [`Self::photos_hash`].
     pub photos: Option<Hash>,
 }
@@ -58,7 +63,8 @@ impl Entry {
     pub fn encode(&self) -> Vec<u8> {
         let contest = self.contest.as_str().as_bytes();
         let mut bytes = Vec::with_capacity(BYTES_MAX);
-        bytes.extend([VERSION, self.kind.number(), self.state.number()]);
+        let version = if self.salt.is_some() { SALTED_VERSION } else { VERSION };
+        bytes.extend([version, self.kind.number(), self.state.number()]);
         bytes.extend(self.station.number().to_be_bytes());
         bytes.extend(self.event.to_be_bytes());
         bytes.extend(self.revision.to_be_bytes());
@@ -66,6 +72,7 @@ impl Entry {
         bytes.extend(self.index.to_be_bytes());
         bytes.extend(self.at.0.to_be_bytes());
         bytes.extend(self.digest.0);
+        bytes.extend(self.salt.iter().flatten());
         bytes.push(u8::try_from(contest.len()).unwrap_or(u8::MAX));
         bytes.extend(contest);
         if let Some(photos) = self.photos {
@@ -77,7 +84,7 @@ impl Entry {
     /// The inverse of [`Self::encode`]; `None` for any other bytes.
     pub fn decode(mut bytes: &[u8]) -> Option<Self> {
         let rest = &mut bytes;
-        let [VERSION, kind, state] = take(rest)? else { return None };
+        let [version @ (VERSION | SALTED_VERSION), kind, state] = take(rest)? else { return None };
         let station = StationCode::new(u64::from_be_bytes(take(rest)?))?;
         let event = u32::from_be_bytes(take(rest)?);
         let revision = u32::from_be_bytes(take(rest)?);
@@ -85,6 +92,7 @@ impl Entry {
         let index = u64::from_be_bytes(take(rest)?);
         let at = LogTime(u64::from_be_bytes(take(rest)?));
         let digest = FormDigest(take(rest)?);
+        let salt = if version == SALTED_VERSION { Some(take(rest)?) } else { None };
         let [length] = take(rest)?;
         let (name, photos) = rest.split_at_checked(length.into())?;
         let name = core::str::from_utf8(name).ok()?;
@@ -92,6 +100,19 @@ impl Entry {
         let photos = if photos.is_empty() { None } else { Some(photos.try_into().ok()?) };
         let kind = EventKind::from_number(kind)?;
         let state = TallyState::from_number(state)?;
-        Some(Self { kind, state, contest, station, event, revision, leaf_index, index, at, digest, photos })
+        Some(Self {
+            kind,
+            state,
+            contest,
+            station,
+            event,
+            revision,
+            leaf_index,
+            index,
+            at,
+            digest,
+            salt,
+            photos,
+        })
     }
 }

@@ -31,15 +31,15 @@ pub(super) fn votes_match_register(input: &RuleInput<'_>) -> Option<Finding> {
     if circumstances.level < PHASES_LEVEL || is_compared {
         return None;
     }
-    let register = station.registered.filter(|voters| *voters > 0)?;
-    let (votes, voters) = (form.votes_shown(), u64::from(register));
-    let is_high = votes > voters + contest.spare_ballots(register);
+    let register = station.registered.filter(|count| *count > 0)?;
+    let (votes, listed) = (form.votes_shown(), u64::from(register));
+    let is_high = votes > listed + contest.spare_ballots(register);
     // Only a short form is known to have all votes: an import may lack the invalid ones.
-    let is_low = contest.status.short_form && form.invalid.is_some() && votes * 10 < voters * 3;
+    let is_low = contest.status.short_form && form.invalid.is_some() && votes * 10 < listed * 3;
     if !is_high && !is_low {
         return None;
     }
-    let severity = if is_high && votes * 2 > voters * 3 { Severity::Hold } else { Severity::Note };
+    let severity = if is_high && votes * 2 > listed * 3 { Severity::Hold } else { Severity::Note };
     finding(severity, vote_fields(form).chain(form.invalid.map(|_| Field::INVALID)))
 }
 

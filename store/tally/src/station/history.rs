@@ -14,6 +14,7 @@ use crate::account::Role;
 use crate::flag::{Flag, RuleSet};
 use crate::form::{Field, Form};
 use crate::ids::{AccountId, AttachmentId, ContestId, FormDigest, ImportId, LogTime, NodeId};
+use crate::privacy::Salt;
 use crate::region::{Level, StationCode};
 
 /// The kind of an event in a form's history. Each kind is stored as a number, which must never change.
@@ -40,7 +41,7 @@ pub enum EventKind {
     Restoration,
     /// The station was moved, and the form was stored under the station's new code.
     Move,
-    /// Rule R16 (voter list total) was evaluated again, because the register changed.
+    /// The rules R16 and R29 were evaluated again, because the register changed.
     Reevaluation,
     /// Photos were attached after the form was submitted. Requires feature level 5.
     Photos,
@@ -147,6 +148,8 @@ pub struct Event {
     pub level: Option<Level>,
     /// Set if an import wrote the event, or if the event undoes one.
     pub import: Option<ImportMark>,
+    /// Set if the count was private.
+    pub salt: Option<Salt>,
 }
 
 /// How an event relates to an import.

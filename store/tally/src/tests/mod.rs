@@ -14,6 +14,7 @@ mod lifecycle;
 mod lone_totals;
 mod master_data;
 mod organiser;
+mod privacy;
 mod properties;
 mod refusals;
 mod requests;

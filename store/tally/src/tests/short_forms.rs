@@ -16,8 +16,8 @@ use crate::station::{Station, Submission, TallyState};
 
 use super::fixtures;
 use super::world::{
-    ADMIN, CERTIFIER, FIRST, HERE, OFFICER, World, amend, at_level, correction_of, ppwp, report_of,
-    station_definition, whole,
+    ADMIN, CERTIFIER, FIRST, HERE, OFFICER, READERS, World, amend, at_level, correction_of, ppwp, report_of,
+    review_of, station_definition, whole,
 };
 
 fn short(votes: [u32; 3], invalid: Option<u32>) -> Form {
@@ -88,6 +88,16 @@ fn certifier_enters_a_short_form_but_drops_no_part_of_a_whole_one() {
     world.accept(CERTIFIER, report_of(FIRST, form.clone()));
     world.accept(OFFICER, report_of(HERE, whole()));
     assert!(matches!(world.refusal(CERTIFIER, correction_of(HERE, 1, form)), Refusal::InvalidForm(_)));
+}
+
+#[test]
+fn short_reading_fits_only_a_short_form() {
+    let (mut world, form) = (short_world(), short([90, 70, 40], Some(3)));
+    world.accept(OFFICER, report_of(FIRST, submission(form.clone())));
+    world.accept(READERS[0], review_of(FIRST, 1, form.clone()));
+    assert_eq!(world.tally(FIRST).state, TallyState::Reviewed);
+    world.accept(OFFICER, report_of(HERE, whole()));
+    assert!(matches!(world.refusal(READERS[0], review_of(HERE, 1, form)), Refusal::InvalidForm(_)));
 }
 
 #[test]

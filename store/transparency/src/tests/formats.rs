@@ -33,6 +33,7 @@ fn entry() -> Entry {
         index: 1_000,
         at: LogTime(5),
         digest: FormDigest([0xdd; 32]),
+        salt: None,
         photos: Some([0xee; 32]),
     }
 }
@@ -49,11 +50,18 @@ fn entry_matches_golden_bytes() {
 }
 
 #[test]
+fn salted_entry_has_version_two_and_its_salt_after_the_digest() {
+    let (plain, salted) = (entry().encode(), Entry { salt: Some([0x55; 16]), ..entry() });
+    let expected = [&[2], &plain[1..75], &[0x55; 16], &plain[75..]].concat();
+    assert_eq!((salted.encode(), Entry::decode(&expected)), (expected, Some(salted)));
+}
+
+#[test]
 fn only_a_later_version_or_kind_makes_an_entry_unknown() {
     let bytes = entry().encode();
     assert!(!(0..=bytes.len()).any(|length| is_unknown(&bytes[..length])));
     for (position, byte, expected) in
-        [(0, 2, true), (1, 200, true), (0, 0, false), (1, 0, false), (2, 9, false)]
+        [(0, 3, true), (0, 2, false), (1, 200, true), (0, 0, false), (1, 0, false), (2, 9, false)]
     {
         let mut changed = bytes.clone();
         changed[position] = byte;

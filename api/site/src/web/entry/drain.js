@@ -57,11 +57,11 @@ const formLane = lane(FORMS_LOCK, async (account) => {
 
 const photoLane = lane(PHOTOS_LOCK, sendWaitingPhotos);
 
-const proofLane = lane("rakit-entri-bukti", async ({ username }, forced) => {
+const proofLane = lane("rakit-entri-bukti", async ({ username, token }, forced) => {
   for (const record of await waitingProofs(username)) {
     const leftMs = (record.proof?.not_before ?? 0) - Date.now();
     // A wait longer than any backoff was stored while the clock was wrong.
-    if ((forced || leftMs <= 0 || leftMs > 2 * LONGEST_MS) && !(await fetchProof(record))) return;
+    if ((forced || leftMs <= 0 || leftMs > 2 * LONGEST_MS) && !(await fetchProof(record, token))) return;
   }
 });
 

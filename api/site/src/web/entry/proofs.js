@@ -12,9 +12,9 @@ export async function waitingProofs(account) {
 }
 
 /** Makes one attempt, and stores the proof or the time of the next attempt. Returns whether the server answered. */
-export async function fetchProof(record) {
+export async function fetchProof(record, token) {
   const { receipt, proof: before } = record;
-  const answer = await getLog(`/receipts/${receipt.contest}/${receipt.station}/${receipt.revision}`);
+  const answer = await getLog(`/receipts/${receipt.contest}/${receipt.station}/${receipt.revision}`, token);
   const keys = answer?.status === 200 ? await getLog("/keys") : null;
   const failures = (before?.failures ?? 0) + 1;
   let proof = { failures, invalid: before?.invalid, not_before: Date.now() + waitMs(failures, answer?.retryAfterMs) };

@@ -97,9 +97,9 @@ export function getPhoto(hash, token) {
   return ask(`/api/v1/attachments/${hash}`, { headers: bearer(token), cache: "default" }, UPLOAD_MS_MAX, true);
 }
 
-/** A text file of the transparency log. */
-export function getLog(path) {
-  return ask(`/log${path}`, {}, READ_MS_MAX);
+/** A text file of the transparency log. In a private count, a proof needs the token. */
+export function getLog(path, token) {
+  return ask(`/log${path}`, { headers: bearer(token) }, READ_MS_MAX);
 }
 
 /** A call that may change something. `text` is the exact body. */

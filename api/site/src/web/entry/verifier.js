@@ -98,11 +98,11 @@ export async function verifyConsistent(one, other, tile) {
 
 function parseEntry(bytes) {
   const { take, number, left } = reader(bytes);
-  if (bytes[0] > 1) throw new Unsupported("entry");
-  need(number(1) === 1, "version");
+  if (bytes[0] > 2) throw new Unsupported("entry");
+  const version = need(number(1), "version") && bytes[0];
   const entry = {
     bytes, kind: number(1), state: number(1), station: String(number(8)), event: number(4), revision: number(4), leafIndex: number(8),
-    index: number(8), at: number(8), digest: hex(take(32)), contest: String.fromCharCode(...take(number(1))), photos: left() > 0 ? hex(take(32)) : null,
+    index: number(8), at: number(8), digest: hex(take(32)), salt: take(version === 2 ? 16 : 0), contest: String.fromCharCode(...take(number(1))), photos: left() > 0 ? hex(take(32)) : null,
   };
   return need(left() === 0 && /^[a-z0-9-]+$/.test(entry.contest), "entry") && entry;
 }

@@ -49,7 +49,7 @@ async function keptCopy(path) {
 /** Returns {status, body, lost, retryAfterMs}. Status 0 means no response; `lost` says why no fresh body came. */
 async function call(path, keep, signal) {
   try {
-    const response = await fetch(path, { cache: keep ? "no-cache" : "no-store", credentials: "omit", redirect: "error", signal });
+    const response = await fetch(path, { cache: keep ? "no-cache" : "no-store", credentials: "same-origin", redirect: "error", signal });
     const copy = keep && response.ok ? response.clone() : null;
     const body = await response.json().catch(() => null);
     const busy = response.status === 429 || response.status >= 500;

@@ -1,6 +1,7 @@
-//! `rakit contests`, `stations`, `regions` and `rehearsal`: changes of stored master data.
+//! `rakit contests`, `count`, `stations`, `regions` and `rehearsal`: changes of stored master data.
 
 pub mod contests;
+pub mod count;
 mod disqualify;
 pub mod places;
 pub mod rehearsal;

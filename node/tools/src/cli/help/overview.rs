@@ -11,7 +11,7 @@ const GROUPS: [(&str, &str, &str); 8] = [
     (
         "Memuat dan mengubah data",
         "Load and amend data",
-        "import organiser accounts rehearsal contests stations regions",
+        "import organiser accounts rehearsal count contests stations regions",
     ),
     ("Memantau klaster", "Watch a cluster", "ready status health cluster state-hash log debug bench"),
     ("Mengubah klaster", "Change a cluster", "node join rollout level ca config"),

@@ -43,6 +43,10 @@ pub(super) struct Flags {
     /// | Petugas hanya mengirim suara, suara tidak sah, dan foto; =false kembali ke formulir lengkap
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     short_form: Option<bool>,
+    /// Show results only to the back office, until `rakit count open`
+    /// | Menampilkan hasil hanya kepada meja petugas, sampai `rakit count open`
+    #[arg(long)]
+    private: bool,
     /// With other candidates or a later day: close the stored contest, and open one without votes
     /// | Bila calonnya lain atau harinya lebih akhir: menutup kontes tersimpan, dan membuka kontes tanpa suara
     #[arg(long, conflicts_with_all = ["votes_follow", "mistyped_day"])]
@@ -57,6 +61,7 @@ impl Flags {
         Self {
             coverage: upload.is_whole.map(|is_whole| if is_whole { Claim::Whole } else { Claim::Part }),
             short_form: upload.short_form,
+            private: upload.is_private,
             new_vote: upload.difference == commands::Difference::NewVote,
             correction: CorrectionFlags::chosen(upload.difference, &upload.reason),
         }
@@ -101,11 +106,19 @@ impl<'a> Changes<'a> {
             }
             changes.votes.push(vote);
         }
+        let becomes_private = flags.private && !client.status().await?.value.private;
         for entry in contests::catalog(client).await? {
             let is_near =
                 RegionCode::parse(&entry.region).is_some_and(|own| own.contains(area) || area.contains(own));
             let is_closing = changes.closed().any(|id| id == entry.id);
-            if is_near && !is_closing && vote::has_real_forms(client, &entry.id).await? {
+            if (is_near || becomes_private) && !is_closing && vote::has_real_forms(client, &entry.id).await? {
+                if becomes_private {
+                    let id = &entry.id;
+                    return Err(Failure::precondition(text!(
+                        "--private: formulir {id} sudah terbuka untuk umum; tutup dahulu kontes itu. Tidak ada yang disimpan",
+                        "--private: the forms of {id} are public already; close that contest first. Nothing was stored"
+                    )));
+                }
                 changes.counting.push(contests::stored(client, &entry.id).await?);
             }
         }
@@ -152,6 +165,9 @@ impl<'a> Changes<'a> {
     /// stations are back.
     pub(super) async fn close(&self, output: &Output) -> Result<bool, Failure> {
         self.amend(NEW_VOTE, self.closed().map(|id| vote::closing(id, None)).collect()).await?;
+        // This comes after the closing, whose forms were public, and before a new contest can get a form.
+        self.amend(CHOICE, self.flags.private.then_some(AmendmentEntry::KeepPrivate).into_iter().collect())
+            .await?;
         if !self.replaces_stations() {
             return Ok(false);
         }

@@ -34,7 +34,7 @@ use self::contests::Changes;
 use self::files::{Election, Files};
 pub use self::for_clerk::ClerkCommands;
 use self::preview::Preview;
-use self::summary::Summary;
+use self::summary::{Choices, Summary};
 use super::import::accounts::{CardOptions, store};
 use super::organiser;
 
@@ -116,6 +116,7 @@ async fn load(
     let status = client.status().await?.value;
     let is_ahead = arguments.poll_day.is_some_and(|day| contests::today() < day);
     let rehearsal = status.rehearsal.is_some() && (is_ahead || status.poll_begins_at.is_none());
+    let contest = node_import::contests::stored(&client, &election.ballot.contest.id).await?;
     let summary = Summary {
         url,
         accounts: list.rows.len(),
@@ -124,6 +125,7 @@ async fn load(
         changed: stored.defined.changed,
         rehearsal,
         is_early: is_ahead && (rehearsal || stored.has_other_counts),
+        choices: Choices { is_private: status.private, short_form: contest.status.short_form },
         closed: stored.closed,
     };
     if arguments.rehearsal && !summary.rehearsal {

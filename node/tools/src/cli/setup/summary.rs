@@ -47,13 +47,30 @@ pub(super) struct Summary {
     pub(super) rehearsal: bool,
     /// Whether the poll day is still ahead.
     pub(super) is_early: bool,
+    pub(super) choices: Choices,
     /// The contests that a new vote follows.
     pub(super) closed: Vec<String>,
 }
 
+/// What the organiser has chosen, in this run or an earlier one.
+pub(super) struct Choices {
+    pub(super) is_private: bool,
+    pub(super) short_form: bool,
+}
+
 impl Summary {
     pub(super) fn print(&self, codes: &Path, election: &Election, preview: &Preview<'_>, output: &Output) {
-        let Self { url, accounts, cards, created, changed, rehearsal, is_early, closed } = self;
+        let Self {
+            url,
+            accounts,
+            cards,
+            created,
+            changed,
+            rehearsal,
+            is_early,
+            choices: Choices { is_private, short_form },
+            closed,
+        } = self;
         let Contest { id, name, options, poll_day, .. } = &election.ballot.contest;
         let governor = election.governor.as_ref().map(|governor| &governor.contest);
         let stations = election.stations.codes().len();
@@ -79,6 +96,8 @@ impl Summary {
             let day = poll_day.as_deref().unwrap_or_default();
             let mut others: Vec<String> = governor.iter().map(|one| format!("{} ({})\n", one.name, one.id)).collect();
             others.extend(closed.iter().map(|id| text!("{id} sudah ditutup, dan hasilnya tetap.\n", "{id} is closed, and keeps its results.\n")));
+            others.extend(short_form.then(|| text!("Petugas mengirim formulir ringkas.\n", "Officers send the short form.\n")));
+            others.extend(is_private.then(|| text!("Hasilnya tertutup untuk umum sampai `rakit count open`.\n", "Results are private until `rakit count open`.\n")));
             let others = others.concat();
             let next = if *is_early && *rehearsal {
                 text!(
@@ -95,6 +114,8 @@ impl Summary {
                     "Latihan berjalan. Periksa dengan `rakit ready`, lalu buka penghitungan dengan `rakit rehearsal end`.",
                     "A rehearsal runs. Check with `rakit ready`, then open the count with `rakit rehearsal end`."
                 )
+            } else if *is_private {
+                text!("Setiap formulir dihitung. Periksa dengan `rakit ready`.", "Every form counts. Check with `rakit ready`.")
             } else {
                 text!(
                     "Penghitungan terbuka: setiap formulir dihitung. Periksa dengan `rakit ready`.",

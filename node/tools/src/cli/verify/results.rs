@@ -19,6 +19,7 @@ use node_verify::ballots::Ballots;
 use node_verify::check::{NOT_COMPARED, RECHECK_PAUSE, SiteCheck};
 use node_verify::compare::{is_outdated, region_logs};
 use node_verify::finding::{AuditError, FindingKind};
+use node_verify::kept::KeptCheckpoint;
 use node_verify::pages::Page;
 use node_verify::replay::Replay;
 use node_verify::signed::{LogView, POLL_PAUSE, read_keys};
@@ -42,6 +43,10 @@ pub(in crate::cli) struct Arguments {
     /// | Daftar kunci tepercaya; tanpa ini hasilnya tidak terbukti
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
+    /// A checkpoint that you saved earlier; the log must continue it, and later changes are listed
+    /// | Checkpoint yang Anda simpan dulu; log harus melanjutkannya, dan perubahan sesudahnya disebutkan
+    #[arg(long, value_name = "FILE")]
+    checkpoint: Option<PathBuf>,
     /// Certificates of the authorities to trust (PEM); default: those of the system
     /// | Sertifikat otoritas yang dipercaya (PEM); tanpa ini otoritas sistem
     #[arg(long, value_name = "FILE")]
@@ -81,10 +86,13 @@ async fn recount(
     report: &mut Report,
 ) -> Result<bool, AuditError> {
     *report = Report { trusted_keys: keys.is_some(), not_compared: &NOT_COMPARED, ..Report::default() };
-    // Fail early if the site has no log, because fetching all pages is slow. The result is not needed yet.
-    verified_view(site, keys).await?;
+    // Fail early if the site has no log, because fetching all pages is slow.
+    let first = verified_view(site, keys).await?;
+    let read =
+        |path| KeptCheckpoint::read(path, keys.unwrap_or(&first.keys), &first.checkpoint.statement.origin);
+    let kept = arguments.checkpoint.as_deref().map(read).transpose()?;
     let (mut ballots, mut replay) = (Ballots::default(), Replay::default());
-    replay.deadline = site.deadline();
+    (replay.deadline, replay.kept) = (site.deadline(), kept);
     let mut check = SiteCheck::new(site, &mut ballots, Selection::DownTo(depth.unwrap_or(Level::Village)));
     let bar = progress(Some(0));
     check.collect(&bar).await?;
@@ -109,6 +117,9 @@ async fn recount(
         replay.advance(&tiles, checkpoint, &mut reached).await?;
     }
     bar.finish_and_clear();
+    let changes = replay.kept.as_ref().map(|kept| kept.changes(site.name())).transpose()?;
+    // An unknown entry may have changed a form.
+    report.since_checkpoint = changes.filter(|_| replay.unknown_entry().is_none());
     check.finish(&mut replay, statement, &arguments.excluded).await?;
     add_notices(&mut check, &replay, depth);
     let needs_recheck = check.needs_recheck();

@@ -6,6 +6,7 @@
 use node_setup::failure::Failure;
 use node_setup::text;
 use node_verify::finding::{Difference, Finding, FindingKind};
+use node_verify::kept::Changes;
 use serde::Serialize;
 
 /// The text output lists at most this many differences and this many faults.
@@ -43,6 +44,8 @@ pub(super) struct Report {
     pub(super) excluded: Vec<String>,
     /// Ballot options that are disqualified according to the site, each written as `CONTEST/OPTION`.
     pub(super) disqualified: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) since_checkpoint: Option<Changes>,
     pub(super) difference_count: u64,
     pub(super) differences: Vec<Difference>,
     pub(super) faults: Vec<Finding>,
@@ -93,6 +96,7 @@ impl Report {
         if self.rehearsal {
             lines.push(text!("GLADI: ini bukan penghitungan resmi", "REHEARSAL: this is not the real count"));
         }
+        lines.extend(self.since_checkpoint.iter().flat_map(Changes::lines));
         lines.extend(self.differences.iter().take(LINES_MAX).map(Difference::line));
         lines.extend(self.faults.iter().take(LINES_MAX).chain(&self.notices).map(Finding::line));
         if self.differences.len().max(self.faults.len()) > LINES_MAX {

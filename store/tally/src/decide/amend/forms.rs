@@ -65,6 +65,7 @@ fn append(
         Caller::Account { account, .. } => (account.id, account.role),
         Caller::System | Caller::Operator | Caller::Public => (AccountId::SYSTEM, Role::SuperAdmin),
     };
+    let item = draft.further_item(place)?;
     let event = Event {
         kind,
         revision: tally.revision,
@@ -76,7 +77,7 @@ fn append(
         at: edit.case.now,
         index: place.index,
         term: place.term,
-        item: draft.further_item(place)?,
+        item,
         node: edit.case.header.node,
         leaf_index,
         digest: tally.digest,
@@ -91,6 +92,7 @@ fn append(
         differences: Vec::new(),
         level: None,
         import,
+        salt: draft.salt(place.index, item),
     };
     let events = tally.events.checked_add(1).ok_or(Contradiction::Overflow)?;
     draft.put(

@@ -6,6 +6,7 @@ mod contests;
 mod coverage;
 pub(super) mod edit;
 pub(super) mod forms;
+mod privacy;
 mod regions;
 mod rehearsal;
 mod removed;
@@ -50,6 +51,8 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, amendment: &Amendment) -
             regions::dissolve(edit, draft, *region, *successor)
         }
         Amendment::RestoreRegion(region) => regions::restore(edit, draft, *region),
+        Amendment::KeepPrivate(key) => privacy::set(edit, draft, Some(*key)),
+        Amendment::OpenCount => privacy::set(edit, draft, None),
         Amendment::BeginRehearsal => rehearsal::begin(edit, draft),
         Amendment::EndRehearsal => rehearsal::end(edit, draft),
     }

@@ -48,6 +48,7 @@ pub(super) fn keep(edit: Edit<'_>, draft: &mut Draft, target: Target, tally: &Ta
         count_kind: count_kind_of(&history).unwrap_or_default(),
         account: tally.author,
         import: None,
+        salt: None,
         ..(*numbers).clone()
     };
     let steps = steps_of(&history, tally);
@@ -78,7 +79,11 @@ fn steps_of(history: &[&Event], tally: &Tally) -> Vec<Event> {
     let judgements = later.iter().filter(|event| {
         matches!(event.kind, Review | Hold | Release | Certification) && !is_lifted(event.kind)
     });
-    lasting.into_iter().chain(judgements).map(|event| Event { import: None, ..(*event).clone() }).collect()
+    lasting
+        .into_iter()
+        .chain(judgements)
+        .map(|event| Event { import: None, salt: None, ..(*event).clone() })
+        .collect()
 }
 
 /// The form after one of its steps. `None` if the step has no effect, as for the release of an earlier revision's hold.
