@@ -73,8 +73,8 @@ pub enum Rejection {
         /// The number of invalid votes on the stored form.
         invalid: Option<u32>,
     },
-    /// The station has a complete form, which a typed message cannot replace.
-    WholeFormExists,
+    /// The station has a whole form, or a short form that was not typed. A typed message replaces neither.
+    FinalFormExists,
     /// The stored revision is not the one that the entry app's message expects.
     Stale,
     /// The form breaks the listed rules and needs a confirmation. If the list is empty, the form is invalid instead.
@@ -134,7 +134,7 @@ impl Rejection {
             Self::TooLarge { .. } => "too-large",
             Self::Sum { .. } => "sum",
             Self::RehearsalRuns | Self::RehearsalOver | Self::BeforePoll => "rehearsal",
-            Self::NothingToReplace | Self::Replaceable { .. } | Self::WholeFormExists | Self::Stale => {
+            Self::NothingToReplace | Self::Replaceable { .. } | Self::FinalFormExists | Self::Stale => {
                 "exists"
             }
             Self::Rules(_) => "rules",
@@ -187,7 +187,7 @@ impl Rejection {
             Self::BeforePoll => "SMS ini dikirim sebelum hari pemungutan suara, jadi tidak dihitung. Kirim hasil sebenarnya setelah penghitungan selesai.",
             Self::RehearsalOver => "Uji coba sudah selesai. Untuk hasil sebenarnya, ketik tanpa kata UJI. Di aplikasi, tekan Akhiri latihan di HP ini.",
             Self::NothingToReplace => "TPS ini belum punya angka untuk diralat. Kirim ulang tanpa kata RALAT.",
-            Self::WholeFormExists => "Formulir lengkap TPS ini sudah diterima, jadi SMS tidak diperlukan. Jika ada yang salah, koreksi lewat aplikasi atau PPK.",
+            Self::FinalFormExists => "Formulir TPS ini sudah diterima, jadi SMS tidak diperlukan. Jika ada yang salah, koreksi lewat aplikasi atau PPK.",
             Self::Stale => "TPS ini sudah punya formulir lain. Buka aplikasi saat ada internet untuk membandingkannya.",
             Self::Locked => "Formulir ini tidak bisa diubah: sudah disahkan, atau TPS atau pemilihannya ditutup. Hubungi PPK.",
             Self::Word(word) => return format!("Kata {} tidak dikenal atau ditulis dua kali. Tulis angkanya saja, tanpa nama calon, lalu kirim ulang.", quoted(word)),

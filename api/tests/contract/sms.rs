@@ -1,5 +1,7 @@
 //! Forms by SMS, from the gateway's call to the stored form.
 
+mod short_forms;
+
 use api_contract::credentials::code;
 use api_contract::dto::submission::TallyBody;
 use api_contract::dto::text::{parse_hex, parse_time, time};
@@ -383,17 +385,4 @@ async fn gateway_status_is_visible_in_metrics_and_to_admins() {
         let list = world.by(&world.token(name).await, "GET", "/api/v1/sms/gateways", &[], None).await.body;
         assert_eq!(list["gateways"][0]["report"]["rejections"].as_array().unwrap().len(), visible, "{name}");
     }
-}
-
-#[tokio::test]
-async fn answer_in_a_private_count_quotes_no_stored_vote() {
-    let network = Network::new().await;
-    let amendments = json!([{"action": "keep_private"}, {"action": "set_short_form", "contest": "ppwp", "short_form": true}]);
-    network.as_admin("/api/v1/master/amendments", &json!({"reason": "uji", "amendments": amendments})).await;
-    network.typed("173 20 7 5 205").await;
-    let answer = network.typed("41 99 60 5 205").await.to_string();
-    assert!(answer.contains("sudah punya angka lain") && !answer.contains("173"), "{answer}");
-    let path = format!("/api/v1/stations/{STATION}/ppwp");
-    let stored = network.world.by(&network.admin, "GET", &path, &[], None).await.body;
-    assert_eq!(stored["history"][0]["reason"], "Diketik petugas dan dikirim lewat SMS.");
 }

@@ -146,7 +146,7 @@ fn every_rejection_text_fits_in_one_sms() {
         Rejection::NothingToReplace,
         Rejection::Replaceable { revision: 1, votes: vec![999; 3], invalid: Some(999) },
         Rejection::Replaceable { revision: u32::MAX, votes: vec![999; 200], invalid: None },
-        Rejection::WholeFormExists,
+        Rejection::FinalFormExists,
         Rejection::Stale,
         Rejection::Rules((7..=14).filter_map(RuleId::new).collect()),
         Rejection::Locked,

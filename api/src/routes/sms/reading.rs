@@ -41,7 +41,7 @@ const STATION_MESSAGES_MAX: u32 = 60;
 const REGION_MESSAGES_MAX: u32 = 600;
 /// The `reason` stored with every form that an officer types by hand into an SMS. The form's public history shows this
 /// text.
-const TYPED_REASON: &str = "Diketik petugas dan dikirim lewat SMS.";
+pub(super) const TYPED_REASON: &str = "Diketik petugas dan dikirim lewat SMS.";
 const WHOLE_FORM_FOLLOWS: &str = " Formulir lengkap menyusul.";
 
 /// An authenticated write.

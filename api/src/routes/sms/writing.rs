@@ -22,7 +22,7 @@ use tally::rules::Severity;
 use tally::station::{CountKind, Receipt, TallyState, UndoState};
 
 use super::MessageError;
-use super::reading::SmsWrite;
+use super::reading::{SmsWrite, TYPED_REASON};
 use crate::routes::HandlerState;
 
 const SAME_AS_IMPORT: &str = "Angka petugas sama dengan formulir dari impor.";
@@ -113,7 +113,7 @@ impl SmsWrite {
         }
         let (is_typed, is_private) = (self.request.is_none(), view.ledger()?.master_data.is_private());
         Err(rejected(match current.map(|tally| tally.form) {
-            Some(form) if is_typed && !form.partial() => Rejection::WholeFormExists,
+            Some(form) if is_typed && !self.may_be_retyped(view, &form)? => Rejection::FinalFormExists,
             _ if revision == self.revision => return Ok(None),
             _ if !is_typed => Rejection::Stale,
             // The answer passes through the gateway, which has not seen a form that came another way.
@@ -123,6 +123,17 @@ impl SmsWrite {
             }
             None => Rejection::NothingToReplace,
         }))
+    }
+
+    /// Whether a typed message may replace the stored `form`. Anyone who has seen the printed code can type one, so it
+    /// replaces only a form that awaits the whole one, or a short form that was typed too.
+    fn may_be_retyped(&self, view: &dyn StateView, form: &Form) -> Result<bool, MessageError> {
+        if !form.partial() || !self.contest.status.short_form {
+            return Ok(form.partial());
+        }
+        let stored =
+            view.events(&self.contest.id, self.station)?.into_iter().rfind(|event| event.form.is_some());
+        Ok(stored.and_then(|event| event.reason).is_some_and(|reason| reason.starts_with(TYPED_REASON)))
     }
 
     fn item(&self) -> Item {
