@@ -53,8 +53,7 @@ async function scaledAndTurned(stage) {
   const [photo] = await phone.stored("photos");
   equal([photo.width, photo.height, photo.type, photo.sha256], [1000, 1600, "image/jpeg", null], "the photo as it is kept");
   // Turned clockwise, the black half is on top.
-  const shades = await phone.page.evaluate(async () => {
-    const image = document.querySelector(".photos img");
+  const shades = await phone.page.locator(".photos img").evaluate(async (image) => {
     await image.decode();
     const canvas = new OffscreenCanvas(1000, 1600);
     const context = canvas.getContext("2d");
