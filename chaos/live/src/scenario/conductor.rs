@@ -17,6 +17,7 @@ use super::disturbances::{Backup, Disturbance, Flood};
 use super::faults::{self, Kind, PlannedFault, Releases};
 use super::plan::Plan;
 use super::scenarios::{HOUR_FORMS, Scenario};
+use super::verdicts;
 use super::watch::Silence;
 use crate::fleet::Fleet;
 use crate::record::Record;
@@ -25,7 +26,7 @@ use crate::{RunError, say};
 
 /// Range of the pause between two faults.
 const CALM_MS: (u64, u64) = (100, 700);
-/// A run that lacks writes lasts at most this many times as long as planned.
+/// A run that lacks writes or faults lasts at most this many times as long as planned.
 const SLOWDOWN_MAX: u32 = 4;
 /// Longest wait for the nodes to settle at the end.
 const REST_MAX: Duration = Duration::from_mins(1);
@@ -52,13 +53,18 @@ impl Conductor<'_> {
         let mut bag: Vec<Kind> = Vec::new();
         let Plan { scenario, nodes, seconds, .. } = *self.plan;
         let wanted = || scenario.faults_wanted(self.kinds.len(), nodes, seconds, began.elapsed().as_secs());
-        // The rate of writes depends on the machine, like latency. Without its limits, a run takes the time that it needs.
-        let lacks_writes = || {
+        // The rates of writes and faults depend on the machine, like latency. Without its limits, a run takes the time
+        // that it needs.
+        let faults_min = verdicts::faults_min(seconds, scenario.in_turn(nodes));
+        let is_too_short = |faults: usize| {
             self.plan.no_latency_limits
-                && self.record.writes() < scenario.least(seconds).1
+                && (self.record.writes() < scenario.least(seconds).1 || (faults as u64) < faults_min)
                 && began.elapsed() < end.saturating_mul(SLOWDOWN_MAX)
         };
-        while began.elapsed() < end || run_report.faults.len() < wanted() || lacks_writes() {
+        while began.elapsed() < end
+            || run_report.faults.len() < wanted()
+            || is_too_short(run_report.faults.len())
+        {
             sleep(Duration::from_millis(rng.between(CALM_MS.0, CALM_MS.1))).await;
             if bag.is_empty() {
                 bag = self.kinds.to_vec();
