@@ -67,6 +67,8 @@ struct Opening {
     shares: Districts,
     /// The villages with a form that cannot be decoded. Only their regions have no shares.
     damaged: BTreeSet<RegionCode>,
+    /// Such a key names no region, so none of the contest's shares can be trusted.
+    has_damaged_key: bool,
 }
 
 /// `None` before a contest's first reader. Other readers wait for that reader's scan.
@@ -103,6 +105,10 @@ impl ShareTable {
             Some(opening) => Arc::clone(opening),
             empty => Arc::clone(empty.insert(self.at_opening(rows, contest)?.into())),
         };
+        if opening.has_damaged_key {
+            let what = format!("the key of a form of {contest}");
+            return Err(StoreError::Damaged { what, source: CodecError::Value("key") });
+        }
         if let Some(village) = opening.damaged.iter().find(|village| region.contains(**village)) {
             let what = format!("a form of {contest} in village {village}");
             return Err(StoreError::Damaged { what, source: CodecError::Value("form") });
@@ -115,10 +121,9 @@ impl ShareTable {
         let mut opening = Opening::default();
         let Some((first, last)) = RegionCode::NATION.station_range() else { return Ok(opening) };
         let [first, last] = [first, last].map(|station| keys::row(&RowKey::Tally(contest, station)));
-        let mut has_damaged_key = false;
         rows.survey(&first, &keys::after(last), &mut |key, value| {
             let Some(key @ RowKey::Tally(_, station)) = keys::parse_row(key) else {
-                has_damaged_key = true;
+                opening.has_damaged_key = true;
                 return ControlFlow::Break(());
             };
             match codec::decode_row(&key, value) {
@@ -127,11 +132,6 @@ impl ShareTable {
             }
             ControlFlow::Continue(())
         })?;
-        // Such a key names no region, so none of the contest's shares can be trusted.
-        if has_damaged_key {
-            let what = format!("the key of a form of {contest}");
-            return Err(StoreError::Damaged { what, source: CodecError::Value("key") });
-        }
         for (district, change) in self.changes.within(contest, RegionCode::NATION) {
             opening.shares.add(contest, *district, Shares::default().wrapping_sub(*change));
         }
