@@ -99,10 +99,10 @@ impl SmsWrite {
                 && let Some(mark) = &newest.import
             {
                 if let Some(UndoState::Pending { .. }) = UndoState::of(mark.import(), &events) {
-                    // Store the same numbers as the officer's own revision, which no undo takes back.
-                    self.revision = revision;
-                    self.submission.reason.get_or_insert_with(|| SAME_AS_IMPORT.to_owned());
-                } else if !newest.is_undo() {
+                    self.repeat_import(revision);
+                    return Ok(None);
+                }
+                if !newest.is_undo() {
                     stored = Some(newest);
                 }
             }
@@ -125,15 +125,34 @@ impl SmsWrite {
         }))
     }
 
+    /// Makes this write store the numbers of an import's `revision` as the officer's own, which no undo takes back.
+    fn repeat_import(&mut self, revision: u32) {
+        self.revision = revision;
+        self.submission.reason.get_or_insert_with(|| SAME_AS_IMPORT.to_owned());
+        if self.request.is_none() {
+            // The import's numbers are public. Typing them must not open the form to typed corrections.
+            self.submission.reason = Some(format!("{SAME_AS_IMPORT} {TYPED_REASON}"));
+        }
+    }
+
     /// Whether a typed message may replace the stored `form`. Anyone who has seen the printed code can type one, so it
-    /// replaces only a form that awaits the whole one, or a short form that was typed too.
+    /// replaces only a form that was typed too, or a partial one in a contest that waits for whole ones.
     fn may_be_retyped(&self, view: &dyn StateView, form: &Form) -> Result<bool, MessageError> {
-        if !form.partial() || !self.contest.status.short_form {
+        if !form.partial() || self.partial_forms_are_provisional() {
             return Ok(form.partial());
         }
-        let stored =
-            view.events(&self.contest.id, self.station)?.into_iter().rfind(|event| event.form.is_some());
-        Ok(stored.and_then(|event| event.reason).is_some_and(|reason| reason.starts_with(TYPED_REASON)))
+        let events = view.events(&self.contest.id, self.station)?;
+        let mut forms = events.iter().rev().filter(|event| event.form.is_some()).peekable();
+        let stored = forms.peek().map(|event| event.digest);
+        // The undo of an import brings a form back, with a reason of its own.
+        let origin = forms.find(|event| event.import.is_none()).filter(|event| Some(event.digest) == stored);
+        Ok(origin
+            .and_then(|event| event.reason.as_ref())
+            .is_some_and(|reason| reason.starts_with(TYPED_REASON)))
+    }
+
+    fn partial_forms_are_provisional(&self) -> bool {
+        self.contest.partial_forms && !self.contest.status.short_form
     }
 
     fn item(&self) -> Item {
